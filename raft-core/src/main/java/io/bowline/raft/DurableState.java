@@ -152,9 +152,9 @@ public interface DurableState extends Snapshottable {
   /**
    * Returns the current values of the {@code bowline.database} metrics. The keys are {@code bytes},
    * {@code cache.bytes}, {@code pending.merge.bytes}, {@code handler.exceptions}, which counts the
-   * unexpected exceptions that did not halt the node, {@code undeclared.tables}, and {@code
-   * stalled}, which is 1 while the database delays writes and otherwise 0. Any may be missing, and
-   * other keys are ignored.
+   * unexpected exceptions that did not halt the node, {@code undeclared.tables}, {@code
+   * calls.pending}, {@code calls.oldest.seconds}, and {@code stalled}, which is 1 while the
+   * database delays writes and otherwise 0. Any may be missing, and other keys are ignored.
    *
    * <p>The keys {@code succeeded/NAME}, {@code rejected/NAME} and {@code failed/NAME} give the
    * running totals of the {@code bowline.commands} counters for one command name.

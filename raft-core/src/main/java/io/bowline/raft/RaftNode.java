@@ -43,6 +43,7 @@ import io.bowline.raft.runtime.DateCorrector;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.SnapshotCall;
 import io.bowline.raft.runtime.TickScheduler;
+import io.bowline.raft.runtime.call.CallStore;
 import io.bowline.raft.runtime.date.DateEstimateReceiver;
 import io.bowline.raft.runtime.exec.BuiltInCommand;
 import io.bowline.raft.runtime.exec.EnvironmentInjector;
@@ -254,6 +255,16 @@ public final class RaftNode<C, R> implements AutoCloseable {
       LeaderTaskRunner<C, R> runner = new LeaderTaskRunner<>(this, task, number, environment);
       runtime.addLeaderService(runner);
       leaderTasksStopped.add(runner.stopped());
+    }
+  }
+
+  /** Called before the node starts, and after {@link #addLeaderServices}. */
+  void addCallDispatchers(
+      CallStore calls, List<CallPerformer<?, ?>> performers, GuardedEnvironment environment) {
+    for (CallPerformer<?, ?> performer : performers) {
+      CallDispatcher<?, ?> dispatcher = new CallDispatcher<>(this, calls, performer, environment);
+      runtime.addLeaderService(dispatcher);
+      leaderTasksStopped.add(dispatcher.stopped());
     }
   }
 

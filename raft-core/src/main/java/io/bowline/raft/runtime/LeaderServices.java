@@ -7,7 +7,7 @@ import java.util.function.LongPredicate;
 
 /**
  * Notifies the components that work only on a leader whose state is up to date: the scheduler of
- * ticks, the corrector of the date, and the application's leader tasks.
+ * ticks, the corrector of the date, the dispatchers of calls, and the application's leader tasks.
  *
  * <p>Services are added before the node starts.
  */

@@ -95,6 +95,12 @@ final class MetricDescriptions {
               "bowline.database.undeclared.tables",
               "Undeclared tables that the service has used since the database was opened"),
           Map.entry(
+              "bowline.database.calls.pending",
+              "Calls to other systems whose result is not yet applied"),
+          Map.entry(
+              "bowline.database.calls.oldest.seconds",
+              "Age of the oldest pending call in replicated time, or 0"),
+          Map.entry(
               "bowline.database.losses",
               "Times that the database was lost or healed since the replica started"),
           Map.entry(

@@ -34,8 +34,9 @@ record DeclaredTables(boolean isComplete, Map<TableId, Table<?, ?>> active, Set<
 
   DeclaredTables withRetired(List<String> names, boolean areTimerTables) {
     Set<TableId> all = new HashSet<>(retired);
+    String suffix = "(" + DateTable.SUFFIX + "|" + CallTable.SUFFIX + ")$";
     for (String name : names) {
-      Table.requireValidName(areTimerTables ? name.replaceFirst(DateTable.SUFFIX + "$", "") : name);
+      Table.requireValidName(areTimerTables ? name.replaceFirst(suffix, "") : name);
       TableId id = new TableId(name, areTimerTables);
       if (!all.add(id) || active.containsKey(id)) {
         throw duplicate(id);

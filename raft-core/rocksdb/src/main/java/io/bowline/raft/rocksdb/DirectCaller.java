@@ -8,11 +8,14 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.model.Reply;
+import io.bowline.raft.runtime.call.CallOutcome;
 import io.bowline.raft.runtime.date.GroupDate;
 import io.bowline.raft.runtime.exec.TimerFailedException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
@@ -78,6 +81,26 @@ final class DirectCaller implements CommittedBatch<Command, Reply> {
     P received = transfer(request, type.requests(), handler.type().requests());
     B answer = unchecked(() -> handler.answerer().answer(received));
     return transfer(answer, handler.type().replies(), type.replies());
+  }
+
+  <Q> SortedMap<String, Q> pending(CallTable<Q, ?> table) {
+    var _ = application.callTable(table.name());
+    SortedMap<String, Q> pending = new TreeMap<>();
+    machine
+        .inspect(view -> view.scan(table.requests).toList())
+        .forEach(call -> pending.put(call.getKey(), call.getValue()));
+    return pending;
+  }
+
+  <R> void complete(CallTable<?, R> table, String key, R result) {
+    CallOutcome outcome =
+        machine
+            .inspect(view -> table.outcome(view, key, result).filter(it -> table.awaits(view, it)))
+            .orElseThrow(() ->
+                new IllegalArgumentException(
+                    "no call '%s' of %s awaits a result; the pending keys are %s"
+                        .formatted(key, table, pending(table).keySet())));
+    apply(outcome.toCommand().toCommand());
   }
 
   void setNow(Instant date) {

@@ -168,7 +168,7 @@ public final class RocksService
   /**
    * Names timer tables that the service has given up on purpose. A node still refuses a database in
    * which one has a pending timer, because only the older members would fire it. A {@link
-   * DateTable} is named {@code NAME@date} here.
+   * DateTable} is named {@code NAME@date} here, and a {@link CallTable} {@code NAME@call}.
    *
    * @throws IllegalArgumentException if a name is invalid, or is already declared or retired
    */
@@ -257,6 +257,19 @@ public final class RocksService
    */
   public <K> RocksService timers(DateTable<K> table, BiConsumer<K, RocksTransaction> handler) {
     return timers(table.timers, handler).usingDates();
+  }
+
+  /**
+   * Adds a set of calls to another system. The group needs feature level 4, and the function that
+   * {@linkplain io.bowline.raft.GroupBuilder#performing performs} them. A deployed service may
+   * start the calls only from a new application level on.
+   *
+   * @param handler applies each result exactly once, within the limits of a timer's handler
+   * @throws IllegalArgumentException if the service has a call table of that name
+   */
+  public <Q, R> RocksService calls(CallTable<Q, R> table, CallTable.ResultHandler<Q, R> handler) {
+    return with(handlers.withCalls(table, requireNonNull(handler, "handler")))
+        .with(tables.withActive(List.of(table.requests)));
   }
 
   /**

@@ -292,8 +292,12 @@ public final class RocksTransaction extends RocksView {
     return Instant.ofEpochMilli(date.millisAt(timeNanos()));
   }
 
+  boolean hasBuiltInCommands() {
+    return batch.featureLevel() >= BuiltInCommand.FEATURE_LEVEL;
+  }
+
   void requireDateLevel() {
-    if (batch.featureLevel() < BuiltInCommand.FEATURE_LEVEL) {
+    if (!hasBuiltInCommands()) {
       throw new Rejection(GroupDate.LEVEL_TOO_LOW);
     }
   }

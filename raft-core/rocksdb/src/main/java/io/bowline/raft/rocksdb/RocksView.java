@@ -209,7 +209,7 @@ public sealed class RocksView permits RocksTransaction {
    */
   void countReturnedRow(int keyBytes, int valueBytes) {}
 
-  private <S, T> T decode(Table<?, ?> table, Function<S, T> decoder, S stored) {
+  final <S, T> T decode(Table<?, ?> table, Function<S, T> decoder, S stored) {
     try {
       return decoder.apply(stored);
     } catch (Throwable e) { // Kotlin and Scala codecs throw checked exceptions too.

@@ -19,9 +19,11 @@ record ServiceHandlers(
     SortedMap<String, CommandHandler<?, ?>> commands,
     SortedMap<String, RocksQuery<?, ?>> queries,
     SortedMap<String, TimerHandler<?>> timers,
+    SortedMap<String, CallHandler<?, ?>> calls,
     boolean usesDates) {
   static final ServiceHandlers EMPTY =
-      new ServiceHandlers(emptySortedMap(), emptySortedMap(), emptySortedMap(), false);
+      new ServiceHandlers(
+          emptySortedMap(), emptySortedMap(), emptySortedMap(), emptySortedMap(), false);
 
   record CommandHandler<Q, A>(CommandType<Q, A> type, BiFunction<Q, RocksTransaction, A> handler) {
     Reply apply(Command command, RocksTransaction tx) {
@@ -31,22 +33,25 @@ record ServiceHandlers(
 
   record TimerHandler<K>(TimerTable<K> table, BiConsumer<K, RocksTransaction> handler) {}
 
+  record CallHandler<Q, R>(CallTable<Q, R> table, CallTable.ResultHandler<Q, R> handler) {}
+
   <Q, A> ServiceHandlers withCommand(
       CommandType<Q, A> type, BiFunction<Q, RocksTransaction, A> handler) {
     return new ServiceHandlers(
         plus(commands, "command", type.name(), new CommandHandler<>(type, handler)),
         queries,
         timers,
+        calls,
         usesDates);
   }
 
   ServiceHandlers usingDates() {
-    return new ServiceHandlers(commands, queries, timers, true);
+    return new ServiceHandlers(commands, queries, timers, calls, true);
   }
 
   ServiceHandlers withQuery(QueryType<?, ?> type, RocksQuery<?, ?> query) {
     return new ServiceHandlers(
-        commands, plus(queries, "query", type.name(), query), timers, usesDates);
+        commands, plus(queries, "query", type.name(), query), timers, calls, usesDates);
   }
 
   <K> ServiceHandlers withTimers(TimerTable<K> table, BiConsumer<K, RocksTransaction> handler) {
@@ -54,6 +59,16 @@ record ServiceHandlers(
         commands,
         queries,
         plus(timers, "timer table", table.name, new TimerHandler<>(table, handler)),
+        calls,
+        usesDates);
+  }
+
+  <Q, R> ServiceHandlers withCalls(CallTable<Q, R> table, CallTable.ResultHandler<Q, R> handler) {
+    return new ServiceHandlers(
+        commands,
+        queries,
+        timers,
+        plus(calls, "call table", table.name(), new CallHandler<>(table, handler)),
         usesDates);
   }
 

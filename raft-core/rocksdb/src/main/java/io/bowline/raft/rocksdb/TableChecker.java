@@ -123,7 +123,10 @@ final class TableChecker {
     return "the service uses "
         + join(tables)
         + ", which it does not declare. If the table has rows, this version refuses its next"
-        + " start. Declare it with RocksService.tables, or a timer table with RocksService.timers";
+        + " start. Declare it with RocksService.tables, or a timer table with RocksService.timers"
+        + (tables.stream().anyMatch(id -> id.callTableName() != null)
+            ? ", or a call table with RocksService.calls"
+            : "");
   }
 
   /** Implements {@link io.bowline.raft.DurableState#checkStoredTables}. */
@@ -154,11 +157,17 @@ final class TableChecker {
           "If the name was changed, restore the old name. Otherwise declare or retire the table.");
     }
     if (!retired.isEmpty()) {
+      boolean areCalls = retired.stream().allMatch(id -> id.callTableName() != null);
       problems.add(
-          "the database has a pending timer in "
+          (areCalls
+                  ? "the database has a pending call in "
+                  : "the database has a pending timer in ")
               + join(retired)
               + ", which this version of the service has retired");
-      remedies.add("Run the previous version until it has fired or cancelled the retired timers.");
+      remedies.add(
+          areCalls
+              ? "Run the previous version until it has completed the retired calls."
+              : "Run the previous version until it has fired or cancelled the retired timers.");
     }
     String problem = String.join("; also, ", problems);
     if (Boolean.getBoolean(ALLOW_PROPERTY)) {
@@ -217,7 +226,10 @@ final class TableChecker {
 
   /** A drained timer table keeps a bookkeeping row, which does not count. */
   private boolean hasPendingTimer(TableId id) {
-    List<?> head = engine.probe(TimerTable.headSpan(id.name()), 1);
+    String calls = id.callTableName();
+    KeySpan span =
+        calls == null ? TimerTable.headSpan(id.name()) : CallTable.undeclared(calls).countSpan();
+    List<?> head = engine.probe(span, 1);
     return head != null && !head.isEmpty();
   }
 

@@ -3,6 +3,7 @@ package io.bowline.raft.rocksdb;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.bowline.raft.rocksdb.engine.KeySpan;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Identifies a table or a timer table, which may share a name. Every stored key starts with the
@@ -26,6 +27,13 @@ record TableId(String name, boolean isTimerTable) implements Comparable<TableId>
     return name.startsWith(BUILT_IN_PREFIX);
   }
 
+  /** Returns null unless this is a {@link CallTable}, which is stored like a timer table. */
+  @Nullable String callTableName() {
+    return name.endsWith(CallTable.SUFFIX)
+        ? name.substring(0, name.length() - CallTable.SUFFIX.length())
+        : null;
+  }
+
   KeySpan span() {
     return KeySpan.startingWith(prefix().getBytes(US_ASCII));
   }
@@ -41,6 +49,9 @@ record TableId(String name, boolean isTimerTable) implements Comparable<TableId>
 
   @Override
   public String toString() {
-    return (isTimerTable ? "timer table '" : "table '") + name + "'";
+    String calls = callTableName();
+    return calls != null
+        ? "call table '" + calls + "'"
+        : (isTimerTable ? "timer table '" : "table '") + name + "'";
   }
 }

@@ -23,7 +23,9 @@ public record BuiltInCommand(Kind kind, Payload payload) {
   /** What a command does. Logs store the codes, so they must never change. */
   public enum Kind {
     /** Sets the group's date (protocol.md rule 46). */
-    DATE_CORRECTION(1);
+    DATE_CORRECTION(1),
+    /** Reports the result or the failure of one attempt of a call to another system. */
+    CALL_OUTCOME(2);
 
     private final byte code;
 

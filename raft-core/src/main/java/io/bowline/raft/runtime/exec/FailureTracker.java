@@ -59,6 +59,8 @@ public final class FailureTracker {
     HANDSHAKE_WRITE,
     /** Starting or running the leader task that is the subject. */
     LEADER_TASK,
+    /** Performing the calls of the call table that is the subject, or applying their results. */
+    CALL,
     /** Firing the state machine's timers. */
     TICK,
     /** Keeping this host's wall clock close to those of a majority of the voters. */

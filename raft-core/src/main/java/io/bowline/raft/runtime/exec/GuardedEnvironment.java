@@ -200,6 +200,11 @@ public final class GuardedEnvironment implements NodeEnvironment {
   }
 
   @Override
+  public Runnable startBlocking(String name, Runnable task) {
+    return environment.startBlocking(name, task);
+  }
+
+  @Override
   public boolean allowsInlineExecution() {
     return environment.allowsInlineExecution();
   }

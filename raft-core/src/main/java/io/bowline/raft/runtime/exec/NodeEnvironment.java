@@ -135,6 +135,15 @@ public interface NodeEnvironment extends AutoCloseable {
     return Runnable::run;
   }
 
+  /**
+   * Starts application code that may block for long, by default on a virtual thread.
+   *
+   * @return an action that interrupts the task
+   */
+  default Runnable startBlocking(String name, Runnable task) {
+    return Thread.ofVirtual().name(name).start(task)::interrupt;
+  }
+
   /** Returns the logger for a class. A node's environment adds the node and group to each line. */
   default GuardedLogger log(Class<?> owner) {
     return GuardedLogger.of(owner);

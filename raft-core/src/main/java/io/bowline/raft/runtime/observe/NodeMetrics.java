@@ -56,6 +56,8 @@ public final class NodeMetrics {
       List.of(
           "bowline.database.bytes",
           "bowline.database.cache.bytes",
+          "bowline.database.calls.oldest.seconds",
+          "bowline.database.calls.pending",
           "bowline.database.handler.exceptions",
           "bowline.database.undeclared.tables",
           "bowline.database.pending.merge.bytes",

@@ -1,5 +1,6 @@
 package io.bowline.raft.spring;
 
+import io.bowline.raft.CallPerformer;
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.LeaderTask;
 import io.bowline.raft.RaftException;
@@ -190,6 +191,7 @@ public final class BowlineAutoConfiguration {
       DevelopmentMode development,
       Environment environment,
       List<LeaderTask<?, ?>> leaderTasks,
+      List<CallPerformer<?, ?>> performers,
       ObjectProvider<GroupCustomizer> customizers)
       throws RaftException, IOException {
     GroupId id = GroupId.of(properties.group());
@@ -208,6 +210,10 @@ public final class BowlineAutoConfiguration {
                 .replies(service.replies());
     settings.applyTo(group).directory(properties.path());
     leaderTasks.forEach(task -> group.whileLeader((LeaderTask<C, R>) task));
+    performers.forEach(group::performing);
+    if (!Binder.get(environment).bind(SettingsBinder.PERFORM_CALLS, Boolean.class).orElse(true)) {
+      group.withoutCalls();
+    }
     customizers.orderedStream().forEach(customizer -> customizer.customize(group));
     if (!Binder.get(environment).bind(SettingsBinder.DEFER_EVENTS, Boolean.class).orElse(false)) {
       listeners.createEarlyListeners();

@@ -25,6 +25,7 @@ final class SettingsBinder {
   static final String UNIT_NEUTRAL_NAMES = "bowline.metrics.unit-neutral-names";
   static final String ADVERTISE = "bowline.advertise";
   static final String DEFER_EVENTS = "bowline.defer-events";
+  static final String PERFORM_CALLS = "bowline.perform-calls";
 
   private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("bowline");
   private static final ConfigurationPropertyName MEMBERS = ROOT.append("members");
@@ -77,7 +78,7 @@ final class SettingsBinder {
     return Stream.of(
             keysOf("bowline", BowlineProperties.class),
             keysOf("bowline.client", ClientProperties.Routes.class),
-            Stream.of(UNIT_NEUTRAL_NAMES, ADVERTISE, DEFER_EVENTS))
+            Stream.of(UNIT_NEUTRAL_NAMES, ADVERTISE, DEFER_EVENTS, PERFORM_CALLS))
         .flatMap(keys -> keys)
         .toList();
   }

@@ -156,6 +156,7 @@ public final class NodeProcess {
             groupCount,
             machine.userCode());
     environment = world;
+    world.setBlockingDelay(cluster.externalCalls()::nextDelayNanos);
     RaftHost.Builder builder =
         RaftHost.builder()
             .cluster(Names.CLUSTER)

@@ -10,6 +10,7 @@ import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftListener;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.SnapshotConfig;
+import io.bowline.raft.StateMachine;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
@@ -102,8 +103,9 @@ public final class ServedGroup<C, R> {
             this::onFirstApplied,
             isMainGroup ? machine.checks() : null);
     Served<C, R> version = service.version(machine.slot());
+    StateMachine<C, R> observed = stateMachine.withAllInterfaces();
     GroupBuilder<C, R> group =
-        host.group(service.group(), stateMachine.withAllInterfaces())
+        host.group(service.group(), observed)
             .applicationLevel(version.applicationLevel())
             .commands(ForeignCodec.ofCommands(commandCodec(version), userCode))
             .replies(
@@ -136,6 +138,7 @@ public final class ServedGroup<C, R> {
       tasks.add(new ObservedLeaderTask<>(task, service.leaderCommands(), cluster.protocol(), life));
     }
     tasks.forEach(group::whileLeader);
+    cluster.externalCalls().performersFor(observed).forEach(group::performing);
     this.node =
         isMainGroup
             ? machine.script().open(group, storage, initial)

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StateMachineProxy implements InvocationHandler {
   private static final Set<String> API_PACKAGES =
-      Set.of("io.bowline.raft", "io.bowline.raft.testkit.service");
+      Set.of("io.bowline.raft", "io.bowline.raft.runtime.call", "io.bowline.raft.testkit.service");
 
   private final List<?> layers;
 

@@ -8,6 +8,8 @@ import io.bowline.raft.TimedStateMachine;
 import io.bowline.raft.model.Command;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.QueryType;
+import io.bowline.raft.runtime.call.CallStore;
+import io.bowline.raft.runtime.call.CallStore.AppliedResult;
 import io.bowline.raft.testkit.checks.calls.TypedQueryChecks;
 import io.bowline.raft.testkit.checks.model.CommandList;
 import io.bowline.raft.testkit.checks.model.CommandList.Read;
@@ -71,6 +73,7 @@ final class CommandReplayer<C, R> {
     private final Map<Object, Object> modelStates = new HashMap<>();
     private final List<byte[]> replies = new ArrayList<>();
     private final List<Long> hashes = new ArrayList<>();
+    private final List<AppliedResult> results = new ArrayList<>();
     private OptionalLong readNanos = OptionalLong.empty();
     private int position = -1;
     private int batchEnd;
@@ -79,6 +82,9 @@ final class CommandReplayer<C, R> {
     Pass(CommandList list, @Nullable Pass reference) {
       this.list = list;
       this.reference = reference;
+      if (machine instanceof CallStore calls) {
+        calls.setResultListener(results::add);
+      }
     }
 
     @Nullable Finding run(boolean isOneBatch) throws Exception {
@@ -113,6 +119,7 @@ final class CommandReplayer<C, R> {
     public boolean next() {
       boolean hasNext = problem == null && position + 1 < batchEnd;
       position += hasNext ? 1 : 0;
+      results.clear();
       return hasNext;
     }
 
@@ -168,17 +175,14 @@ final class CommandReplayer<C, R> {
 
     private @Nullable Problem checkReply(Model<Object, Request<C>, R> model, R reply) {
       Request<C> request = new Request<>(command(), false);
-      clock.onCommand(request.value(), term(), timeNanos());
-      var transition = clock.transition();
+      clock.onCommand(request.value(), term(), timeNanos(), List.copyOf(results));
       boolean isHidden = ModelClock.hides(request.value(), reply);
-      if (isHidden && transition == null) {
+      if (isHidden && clock.transition() == null) {
         return null;
       }
       Object key = model.key(request);
       Object before = modelStates.computeIfAbsent(key, any -> model.initial());
-      if (transition != null) {
-        before = requireNonNull(transition.apply(before, timeNanos()));
-      }
+      before = requireNonNull(clock.advance(before, timeNanos()));
       Object after = isHidden ? before : model.step(before, request, reply);
       if (after == null) {
         C command = request.value();

@@ -6,6 +6,7 @@ import io.bowline.raft.TimedStateMachine;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.runtime.call.CallStore;
 import io.bowline.raft.testkit.service.QueryWorkload;
 import io.bowline.raft.testkit.service.Replica;
 import io.bowline.raft.testkit.service.Served;
@@ -116,7 +117,9 @@ record PreviousVersion<C, R, D, S>(Served<C, R> current, Served<D, S> old, Comma
     Set<Class<?>> interfaces = new LinkedHashSet<>(List.of(required));
     for (Class<?> type = target.getClass(); type != null; type = type.getSuperclass()) {
       Arrays.stream(type.getInterfaces())
-          .filter(each -> each.getPackageName().equals(StateMachine.class.getPackageName()))
+          .filter(each ->
+              each == CallStore.class
+                  || each.getPackageName().equals(StateMachine.class.getPackageName()))
           .forEach(interfaces::add);
     }
     InvocationHandler handler = (proxy, method, arguments) -> invoke(target, method, arguments);

@@ -2,11 +2,13 @@ package io.bowline.raft.testkit.checks.model;
 
 import static java.util.Objects.requireNonNull;
 
+import io.bowline.raft.runtime.call.CallStore.AppliedResult;
 import io.bowline.raft.testkit.linearizability.Model;
 import io.bowline.raft.testkit.service.Request;
 import io.bowline.raft.testkit.service.Served;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Queue;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +28,11 @@ public final class GeneratorModel<C, R> {
   private static final ThreadLocal<GeneratorModel<?, ?>> CURRENT = new ThreadLocal<>();
 
   private record Applied(
-      ByteBuffer command, long term, long timeNanos, @Nullable ByteBuffer reply) {}
+      ByteBuffer command,
+      long term,
+      long timeNanos,
+      List<AppliedResult> results,
+      @Nullable ByteBuffer reply) {}
 
   private final Served<C, R> service;
   private final ModelClock clock;
@@ -53,9 +59,13 @@ public final class GeneratorModel<C, R> {
    * @param reply returns the encoded reply, or null if that is unknown
    */
   public void onCommand(
-      ByteBuffer command, long term, long timeNanos, Supplier<@Nullable ByteBuffer> reply) {
+      ByteBuffer command,
+      long term,
+      long timeNanos,
+      List<AppliedResult> results,
+      Supplier<@Nullable ByteBuffer> reply) {
     if (model != null) {
-      pending.add(new Applied(command.asReadOnlyBuffer(), term, timeNanos, reply.get()));
+      pending.add(new Applied(command.asReadOnlyBuffer(), term, timeNanos, results, reply.get()));
     }
   }
 
@@ -95,9 +105,8 @@ public final class GeneratorModel<C, R> {
   private Object apply(Model<Object, Request<C>, R> single, Object before, Applied applied) {
     try {
       Request<C> request = new Request<>(service.commands().decode(applied.command()), false);
-      clock.onCommand(request.value(), applied.term(), applied.timeNanos());
-      var transition = clock.transition();
-      Object now = transition == null ? before : transition.apply(before, applied.timeNanos());
+      clock.onCommand(request.value(), applied.term(), applied.timeNanos(), applied.results());
+      Object now = requireNonNull(clock.advance(before, applied.timeNanos()));
       R reply = applied.reply() == null ? null : service.replies().decode(applied.reply());
       if (ModelClock.hides(request.value(), reply)) {
         return now;

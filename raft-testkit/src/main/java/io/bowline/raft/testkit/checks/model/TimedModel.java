@@ -79,7 +79,7 @@ public final class TimedModel<S, C, R> implements Model<S, Request<C>, R> {
     }
     S advanced;
     try {
-      advanced = (S) requireNonNull(clock.transition()).apply(state, timeNanos);
+      advanced = (S) clock.advance(state, timeNanos);
     } catch (Exception | AssertionError thrown) {
       SimulationFailure failure = failure("threw " + thrown, state, request);
       failure.addSuppressed(thrown);
@@ -92,8 +92,7 @@ public final class TimedModel<S, C, R> implements Model<S, Request<C>, R> {
   }
 
   private SimulationFailure failure(String problem, S state, Request<C> command) {
-    String function =
-        clock.date() == null ? "advancingTime(...)" : "advancingTime(...) or advancingDate(...)";
+    String function = clock.describeFunctions();
     return FailureKind.SERVICE.mark(
         simulation.failure(
             "MODEL",

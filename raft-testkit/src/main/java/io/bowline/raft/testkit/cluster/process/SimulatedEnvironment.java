@@ -15,6 +15,7 @@ import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /**
@@ -35,6 +36,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
   private final Executor callbacks;
   private final StageExecutor spare;
   private int timers;
+  private LongSupplier blockingDelayNanos = () -> 0;
   private final Map<Stage, StageExecutor> stages = new EnumMap<>(Stage.class);
 
   /**
@@ -124,6 +126,25 @@ public final class SimulatedEnvironment implements NodeEnvironment {
     timers++;
     simulation.at(time + lateness.exponential(50_000), timer);
     return timer::end;
+  }
+
+  /** Sets the source of the time after which each task of {@link #startBlocking} runs. */
+  public void setBlockingDelay(LongSupplier nanos) {
+    blockingDelayNanos = nanos;
+  }
+
+  /** Ignores an interrupt, because it cannot recall a request that is on its way. */
+  @Override
+  public Runnable startBlocking(String name, Runnable task) {
+    simulation.at(
+        simulation.now() + blockingDelayNanos.getAsLong(),
+        new Event(Event.Kind.TURN, life) {
+          @Override
+          public void happen() {
+            simulation.run(task);
+          }
+        });
+    return () -> {};
   }
 
   /** Returns the number of timers that have neither fired nor been cancelled. */
