@@ -180,6 +180,8 @@ final class TransportSamples {
                 new ClientReply.Members(FOUNDING, wide(51), List.of("a:1", "b:2")),
                 new ClientReply.Done(wide(2), wide(52), bytes(70_000)),
                 new ClientReply.Unknown(wide(3), "the leader changed"),
+                new ClientReply.Unknown(
+                    wide(99), ClientReply.Unknown.OVERSIZED_REPLY_PREFIX + 7, true),
                 new ClientReply.Refused(wide(4), new Refusal.NotLeader(), NodeId.of("n2"), "b:2")));
     for (Refusal refusal :
         List.of(
