@@ -244,6 +244,8 @@ class SeparateGroupsTest {
   void joiningHostDoesNotSuspectTheLeaderOfAnotherRootGroup() {
     GroupId second = GroupId.of("g1");
     create(Layout.GROUP_DIRECTORY, 2);
+    cluster.hosts.stateMachines =
+        (group, slot) -> new WithoutSnapshots(new HashingStateMachine(group, slot));
     formAlone(1);
     cluster.start(1);
     cluster.hosts.write(GROUP, "x".repeat(10_000));
