@@ -93,7 +93,7 @@ public final class DisasterPlanner {
     groups.forEach((group, sources) -> {
       if (choices.selects(group)) {
         List<Replacement> earlier = replacements.getOrDefault(group, List.of());
-        histories.add(History.choose(sources, earlier, choices.bootstrapIds(), findings));
+        histories.add(History.choose(sources, earlier, choices, findings));
       }
     });
     requireAllMembers(histories);

@@ -6,6 +6,7 @@ import io.bowline.raft.protocol.EntryBatch.MembershipAt;
 import io.bowline.raft.storage.directory.disaster.Source.Evidence;
 import io.bowline.raft.storage.directory.disaster.Source.Flag;
 import io.bowline.raft.storage.directory.disaster.Source.Kind;
+import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -100,6 +101,7 @@ record DroppedTail(History history, Startup startup, Findings findings, EntryId 
             .distinct()
             .toList();
     if (doubts.isEmpty()) {
+      checkReached();
       return whole;
     }
     String detail =
@@ -112,6 +114,28 @@ record DroppedTail(History history, Startup startup, Findings findings, EntryId 
     return whole.kind() == LossVerdict.Kind.PROBABLY_LOSES
         ? whole
         : new LossVerdict(history.group(), LossVerdict.Kind.MAY_LOSE, detail);
+  }
+
+  /**
+   * Refuses an entry that comes after the halt. Call only if the proof holds, because a member that
+   * halted at the entry then has a marker at exactly its index. One lower marker proves nothing,
+   * because its replica may only have missed a commit.
+   */
+  private void checkReached() {
+    history
+        .logs()
+        .filter(log -> unappliedFrom(log) <= first.index())
+        .max(Comparator.comparingLong(DroppedTail::unappliedFrom))
+        .filter(log -> unappliedFrom(log) < first.index())
+        .ifPresent(log ->
+            findings.refuse(
+                "%s cannot stop before %s, because no member has reached that entry, and %s has not applied index %d. The new group would halt again. Copy INDEX@TERM from the newest halt"
+                    .formatted(history.group(), first, log.node(), unappliedFrom(log))));
+  }
+
+  private static long unappliedFrom(Source log) {
+    Evidence evidence = log.evidence();
+    return evidence == null ? Long.MAX_VALUE : evidence.unappliedFrom();
   }
 
   private static Stream<MembershipAt> memberships(Source log) {

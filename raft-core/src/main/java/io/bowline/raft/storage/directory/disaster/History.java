@@ -34,8 +34,16 @@ record History(
 
   /** Chooses the history that served last, or refuses if the files do not show it. */
   static History choose(
-      List<Source> all, List<Replacement> replacements, Set<FoundingId> named, Findings findings) {
+      List<Source> all, List<Replacement> replacements, Choices choices, Findings findings) {
     GroupId group = all.get(0).group();
+    EntryId stopBefore = choices.stopBefore();
+    if (stopBefore != null && isLeftBehind(stopBefore, all, replacements)) {
+      findings.refuse(
+          "%s cannot stop before %s, because an earlier plan has already replaced the group with that entry, and the new group has run. Plan without --stop-before and --bootstrap-id, to keep the new group's writes: see docs/operations/failing-command.md#a-host-missed-the-plan"
+              .formatted(group, stopBefore));
+      return new History(group, null, List.of(), all, replacements);
+    }
+    Set<FoundingId> named = choices.bootstrapIds();
     List<FoundingId> known =
         all.stream().flatMap(one -> Stream.ofNullable(one.bootstrapId())).distinct().toList();
     List<FoundingId> candidates =
@@ -60,7 +68,25 @@ record History(
         history.ignore(other, id != null && named.contains(id), findings);
       }
     }
+    if (history.rivals().stream().anyMatch(one -> one.is(Flag.MOVED_ASIDE))) {
+      findings.warn(
+          group,
+          "lacks entries that an earlier plan has dropped or moved aside, and the verdict counts them. If you have checked the data since that plan, move its disaster+CODE folders away on every host, and report again");
+    }
     return history;
+  }
+
+  /** Returns whether only replaced groups have the entry, while a successor is in place. */
+  private static boolean isLeftBehind(EntryId entry, List<Source> all, List<Replacement> earlier) {
+    List<Source> logs = all.stream().filter(one -> one.replica() != null).toList();
+    List<Source> current =
+        logs.stream()
+            .filter(log -> !isOutdated(Objects.requireNonNull(log.bootstrapId()), all, earlier))
+            .toList();
+    List<Source> holders = logs.stream().filter(log -> log.entries().contains(entry)).toList();
+    return current.stream().anyMatch(Source::isInPlace)
+        && !holders.isEmpty()
+        && holders.stream().noneMatch(current::contains);
   }
 
   /**
@@ -73,9 +99,11 @@ record History(
       findings.warn(group, ignores);
       return;
     }
-    String fact = ignores + ", which has entries that an earlier recovery did not keep";
+    String fact =
+        ignores
+            + ", which has entries that an earlier recovery did not keep, or dropped on purpose";
     String remedy =
-        "To keep those instead of the writes since that recovery, add --bootstrap-id "
+        "Only to go back to those, and discard every write since that recovery, add --bootstrap-id "
             + other.bootstrapId();
     findings.warn(group, fact + ". " + remedy);
     // A state without its log is usually a leftover, which nobody can start by mistake.

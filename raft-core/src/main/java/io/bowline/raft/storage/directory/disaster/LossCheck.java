@@ -48,7 +48,7 @@ final class LossCheck {
               + ", because "
               + unused
               + (from == null ? " cannot be used" : " is not used"),
-          remedyFor(unused) + (best == null ? adviseEarlierHistory() : ""));
+          remedyFor(unused, best) + (best == null ? adviseEarlierHistory() : ""));
     }
     if (best != null) {
       history.sources().forEach(source -> compare(source, best.end()));
@@ -73,9 +73,12 @@ final class LossCheck {
     }
   }
 
-  private String remedyFor(Source unused) {
+  private String remedyFor(Source unused, @Nullable Recipe best) {
     if (from != null && !from.equals(unused.node())) {
-      return "If that has the history and state that you want, give --from " + unused.node();
+      return best != null && unused.entries().includes(best.end().last())
+          ? "If %s lags, start the hosts, wait until bowline status shows equal applied indexes, and begin again, which loses nothing. Give --from %s only if its state is right too"
+              .formatted(from, unused.node())
+          : "If that has the history and state that you want, give --from " + unused.node();
     }
     if (!unused.is(Flag.NEEDS_DATABASE)) {
       return "Look for a backup or an archive, and report again";

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.storage.directory.disaster.Report.Replacement;
 import io.bowline.raft.storage.directory.disaster.Source.Flag;
 import io.bowline.raft.storage.directory.disaster.Source.Kind;
 import java.util.List;
@@ -95,7 +96,9 @@ class OperatorChoicesTest {
     left.log("n2", "0@0 4@1 9@3").committed("9@3");
     left.log("n3", "0@0 4@1 9@3").committed("9@3");
     left.from = NodeId.of("n1");
-    assertThat(left.text()).contains("REFUSED", "n2's log at 9@3 is not used");
+    assertThat(left.text())
+        .contains("REFUSED", "n2's log at 9@3 is not used")
+        .doesNotContain("lags");
 
     left.accepted.add(Disaster.GROUP);
     assertThat(left.text())
@@ -151,6 +154,84 @@ class OperatorChoicesTest {
     left.log("n3", "0@0 5@1 6@2").haltedAt(7);
 
     assertThat(left.text()).contains("REFUSED g loses writes", "log at 6@2");
+  }
+
+  @Test
+  void entryThatNoMemberHasReachedIsRefused() {
+    addHalted("n1", "n2");
+    left.log("n3", "0@0 5@1");
+    left.stopBefore = new EntryId(8, 1);
+    left.accepted.add(Disaster.GROUP);
+
+    assertThat(left.text())
+        .contains("REFUSED g cannot stop before 8@1", "n1 has not applied index 7");
+  }
+
+  @Test
+  void membersThatMissedACommitDoNotMoveTheHalt() {
+    left.log("n1", "0@0 9@1").haltedAt(6);
+    left.log("n2", "0@0 9@1").haltedAt(6);
+    left.stopBefore = new EntryId(7, 1);
+    left.accepted.add(Disaster.GROUP);
+    assertThat(left.text("n3")).contains("DROPS the entries 7 to 9");
+
+    addHalted("n3");
+    assertThat(left.text()).contains("DROPS the entries 7 to 9", "keeps every acknowledged write");
+  }
+
+  /** An earlier plan has dropped the entries 7 to 9, and its new group has run on n1. */
+  private void addGroupAfterADrop() {
+    left.replacements.add(new Replacement(Disaster.GROUP, Disaster.OLD_ID, new EntryId(6, 1), 50));
+    left.log("n1", "0@0 6@1 7@50 47@51").recoveredAt("7@50");
+    left.log("n1", "0@0 9@1").haltedAt(7).with(Flag.MOVED_ASIDE);
+  }
+
+  @Test
+  void repeatedDropIsRefusedOnceTheNewGroupHasRun() {
+    addGroupAfterADrop();
+    addHalted("n2", "n3");
+    String remedy = "Plan without --stop-before";
+    assertThat(left.text()).containsOnlyOnce("REFUSED").contains(remedy);
+
+    left.accepted.add(Disaster.GROUP);
+    assertThat(left.text()).containsOnlyOnce("REFUSED").contains(remedy);
+
+    left.bootstrapIds.add(Disaster.OLD_ID);
+    assertThat(left.text()).containsOnlyOnce("REFUSED").contains(remedy);
+
+    left.bootstrapIds.clear();
+    left.stopBefore = null;
+    assertThat(left.text()).contains("leaves g alone at 47@51", "discard every write since");
+  }
+
+  @Test
+  void newGroupThatInheritedTheEntryCanDropIt() {
+    left.log("n1", "0@0 7@1 8@50 9@51").recoveredAt("8@50");
+    left.log("n1", "0@0 9@1").haltedAt(7).with(Flag.MOVED_ASIDE);
+    left.stopBefore = new EntryId(7, 1);
+    left.accepted.add(Disaster.GROUP);
+
+    assertThat(left.text()).contains("DROPS the entries 7 to 9");
+  }
+
+  @Test
+  void doubtAboutAnEarlierPlansFolderSaysWhatToDoWithIt() {
+    addGroupAfterADrop();
+    left.from = NodeId.of("n1");
+
+    assertThat(left.text())
+        .contains("g may lose writes", "n1 (ignored log", "move its disaster+CODE folders away");
+  }
+
+  @Test
+  void namedReplicaThatLagsIsToldToCatchUp() {
+    left.log("n1", "0@0 49@1");
+    left.log("n2", "0@0 49@1");
+    left.log("n3", "0@0 9@1");
+    left.from = NodeId.of("n3");
+
+    assertThat(left.text())
+        .containsSubsequence("REFUSED", "n3 lags", "equal applied indexes", "--accept-loss g");
   }
 
   @Test
