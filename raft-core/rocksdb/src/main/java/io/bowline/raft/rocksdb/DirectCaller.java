@@ -95,7 +95,7 @@ final class DirectCaller implements CommittedBatch<Command, Reply> {
   <R> void complete(CallTable<?, R> table, String key, R result) {
     CallOutcome outcome =
         machine
-            .inspect(view -> table.outcome(view, key, result).filter(it -> table.awaits(view, it)))
+            .inspect(view -> table.outcome(view, key, result))
             .orElseThrow(() ->
                 new IllegalArgumentException(
                     "no call '%s' of %s awaits a result; the pending keys are %s"

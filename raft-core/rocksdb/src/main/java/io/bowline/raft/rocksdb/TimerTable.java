@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Names a set of timers in the database: the counterpart of a {@link TimerMap} in memory. Each key
@@ -112,17 +111,12 @@ public final class TimerTable<K> {
    */
   public void put(RocksTransaction tx, K key, long deadlineNanos) {
     remove(tx, key);
-    enqueue(tx, key, deadlineNanos);
-    tx.hasSetDueTimer |= deadlineNanos <= now(tx);
-  }
-
-  /** Adds a key that has no timer. A {@link CallTable} also uses this class as a plain queue. */
-  void enqueue(RocksTransaction tx, K key, long deadlineNanos) {
     Slot slot = new Slot(deadlineNanos, tx.get(marks, LAST).map(Slot::sequence).orElse(0L) + 1);
     tx.put(marks, LAST, slot);
     tx.put(slots, key, slot);
     tx.put(queue, slot, key);
     tx.timerGaps(name).onTimerAdded(slot);
+    tx.hasSetDueTimer |= deadlineNanos <= now(tx);
     Slot head = tx.get(marks, HEAD).orElse(Slot.END);
     if (slot.isBefore(head)) {
       tx.timerGaps(name).add(slot.next(), head);
@@ -237,17 +231,6 @@ public final class TimerTable<K> {
 
   Optional<K> firstKey(RocksView view) {
     return view.get(marks, HEAD).flatMap(head -> view.get(queue, head));
-  }
-
-  /** Returns the first timers in firing order, from a slot or else from the head. */
-  List<Map.Entry<Slot, K>> list(RocksView view, @Nullable Slot start, int limit) {
-    Slot head = view.get(marks, HEAD).orElse(null);
-    if (head == null || limit == 0) {
-      return List.of();
-    }
-    return view.scan(queue.range().from(head).from(start == null ? head : start))
-        .limit(limit)
-        .toList();
   }
 
   /** Returns a span that has a row exactly if the named table has a pending timer. */

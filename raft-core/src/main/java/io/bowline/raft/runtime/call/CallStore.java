@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A state machine that stores calls to other systems. Each call table has a queue of the calls that
@@ -19,10 +18,9 @@ public interface CallStore {
    *
    * @param startIndex as in {@link CallOutcome}
    * @param attempt as in {@link CallOutcome}
-   * @param queuedNanos with {@code sequence}, its position in the queue
+   * @param position its place in the queue, from 1. A table never assigns a position twice
    */
-  record ReadyCall(
-      String key, long startIndex, int attempt, Payload request, long queuedNanos, long sequence) {}
+  record ReadyCall(String key, long startIndex, int attempt, Payload request, long position) {}
 
   /**
    * The state of one call table.
@@ -41,10 +39,10 @@ public interface CallStore {
   /**
    * Reads a part of a table's queue. The work does not depend on the length of the queue.
    *
-   * @param after the last call that an earlier read returned, or null to start at the front
+   * @param afterPosition that of the last call that was read, or 0 to start at the front
    * @param limit the most calls to return; not negative
    */
-  Backlog backlog(String table, @Nullable ReadyCall after, int limit);
+  Backlog backlog(String table, long afterPosition, int limit);
 
   /** Returns the replicated time at which the oldest pending call of any table was started. */
   OptionalLong oldestCallStart();

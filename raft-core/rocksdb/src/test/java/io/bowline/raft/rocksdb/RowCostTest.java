@@ -10,6 +10,7 @@ import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.Reply;
 import io.bowline.raft.rocksdb.engine.Engine;
 import io.bowline.raft.rocksdb.engine.MemoryEngine;
+import io.bowline.raft.runtime.call.CallStore;
 import io.bowline.raft.runtime.date.GroupDate;
 import java.lang.reflect.Proxy;
 import java.time.Instant;
@@ -18,10 +19,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Counts the rows that the engine reads and writes to set a timer, correct the date and fire it.
- */
-class DateTimerCostTest {
+/** Counts the rows that the engine reads and writes for timers and calls among many others. */
+class RowCostTest {
   private static final CommandType<Long, Boolean> FILL =
       CommandType.of("fill", Codec.int64(), Codec.bool());
 
@@ -65,6 +64,48 @@ class DateTimerCostTest {
     return touched;
   }
 
+  @Test
+  void newLeaderReadsAsManyRowsAmongTenThousandCallsAsAmongAThousand() throws Exception {
+    assertThat(rowsToResumeCallsAmong(10_000)).isEqualTo(rowsToResumeCallsAmong(1_000));
+  }
+
+  @Test
+  @Tag("long")
+  void newLeaderReadsAsManyRowsAmongAMillionCallsAsAmongAThousand() throws Exception {
+    assertThat(rowsToResumeCallsAmong(1_000_000)).isEqualTo(rowsToResumeCallsAmong(1_000));
+  }
+
+  /** A quarter of the calls, which are the oldest, are backing off. */
+  private long rowsToResumeCallsAmong(long calls) throws Exception {
+    CallTable<Long, Long> jobs = CallTable.of("jobs", Codec.int64(), Codec.int64());
+    RocksService service =
+        RocksService.of()
+            .calls(jobs, (_, _, _) -> {})
+            .command(
+                FILL,
+                (first, tx) -> {
+                  for (long job = first; job < first + 1_000; job++) {
+                    jobs.start(tx, "job" + job, job);
+                    if (job < calls / 4) {
+                      var outcome = jobs.outcome(tx, "job" + job, job).orElseThrow();
+                      jobs.recordFailure(tx, outcome.key(), jobs.awaiting(tx, outcome), 0);
+                    }
+                  }
+                  return true;
+                });
+    RocksStateMachine<Command, Reply> state =
+        RocksStateMachine.create(
+            counting(Engine.class, new MemoryEngine()), service.newApplication());
+    for (long first = 0; first < calls; first += 1_000) {
+      applyAtFeatureLevel(state, 4, FILL.command(first));
+    }
+
+    rows = 0;
+    assertThat(((CallStore) state).backlog("jobs", 0, 128).ready()).hasSize(128);
+    assertThat(rows).isGreaterThan(128);
+    return rows;
+  }
+
   private <T> T counting(Class<T> type, T target) {
     return type.cast(
         Proxy.newProxyInstance(
@@ -77,6 +118,7 @@ class DateTimerCostTest {
                 case "readPage" -> rows += ((Collection<?>) arguments[2]).size();
                 case "write" -> rows += ((Map<?, ?>) arguments[0]).size();
                 case "latest" -> result = counting(Engine.Reader.class, (Engine.Reader) result);
+                case "openView" -> result = counting(Engine.View.class, (Engine.View) result);
                 default -> {}
               }
               return result;

@@ -1,0 +1,223 @@
+package io.bowline.raft.rocksdb;
+
+import static io.bowline.raft.rocksdb.Scripts.applyAtFeatureLevel;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.Command;
+import io.bowline.raft.model.CommandType;
+import io.bowline.raft.model.Payload;
+import io.bowline.raft.model.Rejection;
+import io.bowline.raft.model.Reply;
+import io.bowline.raft.runtime.call.CallOutcome;
+import io.bowline.raft.runtime.call.CallStore;
+import io.bowline.raft.runtime.call.CallStore.Backlog;
+import io.bowline.raft.runtime.call.CallStore.ReadyCall;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class CallTableTest {
+  private static final CallTable<String, String> MAILS =
+      CallTable.of("mails", Codec.utf8(), Codec.utf8());
+  private static final Table<String, String> SENT = Table.of("sent", KeyCodec.utf8(), Codec.utf8());
+  private static final CommandType<String, Boolean> SEND =
+      CommandType.of("send", Codec.utf8(), Codec.bool());
+
+  private CallTable.ResultHandler<String, String> handler = CallTableTest::append;
+  private final RocksService service =
+      RocksService.of(SENT)
+          .command(
+              SEND,
+              (key, tx) -> {
+                MAILS.start(tx, key, "to " + key);
+                if (key.equals("blocked")) {
+                  throw new Rejection("blocked");
+                }
+                return true;
+              })
+          .calls(MAILS, (request, result, tx) -> handler.apply(request, result, tx));
+  private final RocksStateMachine<Command, Reply> mails = service.inMemory();
+
+  private static void append(String request, String result, RocksTransaction tx) {
+    tx.merge(SENT, request, result, String::concat);
+  }
+
+  private List<Map.Entry<String, String>> sent() {
+    return mails.inspect(view -> view.scan(SENT).toList());
+  }
+
+  private Backlog backlog(long after) {
+    return ((CallStore) mails).backlog("mails", after, 10);
+  }
+
+  private ReadyCall start(String key) {
+    mails.call(SEND, key);
+    return backlog(0).ready().getLast();
+  }
+
+  /** Applies an outcome at replicated time zero, as the leader reports it. */
+  private static void report(
+      RocksStateMachine<Command, Reply> state, ReadyCall call, @Nullable String result)
+      throws Exception {
+    Payload bytes = result == null ? null : Payload.of(result.getBytes(UTF_8));
+    var outcome = new CallOutcome("mails", call.key(), call.startIndex(), call.attempt(), bytes);
+    applyAtFeatureLevel(state, 4, outcome.toCommand().toCommand());
+  }
+
+  @Test
+  void rejectedCommandStartsNothing() {
+    mails.call(SEND, "ada");
+
+    assertThatThrownBy(() -> mails.call(SEND, "blocked")).hasMessage("blocked");
+    assertThatThrownBy(() -> mails.call(SEND, "ada"))
+        .hasMessage("call table 'mails' has a pending call with this key: wait for its result");
+    assertThatThrownBy(() -> mails.call(SEND, "")).hasMessageContaining("use 1 to 255");
+    assertThatThrownBy(() -> mails.call(SEND, "k".repeat(256))).hasMessageContaining("has 256");
+    assertThat(mails.pending(MAILS)).isEqualTo(Map.of("ada", "to ada"));
+    assertThat(backlog(0).ready()).extracting(ReadyCall::key).containsExactly("ada");
+  }
+
+  @Test
+  void callIsRejectedBelowFeatureLevelFour() throws Exception {
+    assertThat(applyAtFeatureLevel(mails, 3, SEND.command("ada")).rejection().orElseThrow())
+        .contains("feature level 4");
+    assertThat(mails.pending(MAILS)).isEmpty();
+  }
+
+  @Test
+  void lateOutcomeReachesNeitherItsOwnCallNorTheNextWithItsKey() throws Exception {
+    ReadyCall first = start("ada");
+    report(mails, first, "a");
+    report(mails, first, "b");
+    ReadyCall second = start("ada");
+    report(mails, first, "c");
+    report(mails, first, null);
+    assertThat(backlog(first.position()).ready()).containsExactly(second);
+
+    report(mails, second, "d");
+    assertThat(sent()).containsExactly(Map.entry("to ada", "ad"));
+  }
+
+  @Test
+  void backOffDoublesUpToItsLimitAndCountsEachFailureOnce() throws Exception {
+    ReadyCall call = start("ada");
+    List<Long> seconds = new ArrayList<>();
+    for (int attempt = 0; attempt < 8; attempt++) {
+      report(mails, call, null);
+      report(mails, call, null);
+      assertThat(backlog(0)).isEqualTo(new Backlog(List.of(), attempt + 1, false));
+      seconds.add(mails.inspect(MAILS.retries::nextDeadline).orElseThrow() / 1_000_000_000);
+      mails.letPass(Duration.ofMinutes(2));
+      call = backlog(0).ready().getFirst();
+    }
+
+    assertThat(seconds).containsExactly(1L, 2L, 4L, 8L, 16L, 32L, 64L, 64L);
+  }
+
+  @Test
+  void resultDuringTheBackOffEndsIt() throws Exception {
+    ReadyCall call = start("ada");
+    report(mails, call, null);
+    report(mails, call, "late");
+    mails.letPass(Duration.ofMinutes(2));
+
+    assertThat(sent()).containsExactly(Map.entry("to ada", "late"));
+    assertThat(backlog(0)).isEqualTo(new Backlog(List.of(), 0, false));
+  }
+
+  @Test
+  void handlerThatThrowsGetsTheSameResultAMinuteLater() throws Exception {
+    handler =
+        (request, result, tx) -> {
+          append(request, result, tx);
+          throw new IllegalStateException("bug");
+        };
+    ReadyCall call = start("ada");
+    assertThatThrownBy(() -> mails.complete(MAILS, "ada", "first")).hasRootCauseMessage("bug");
+    handler = CallTableTest::append;
+    report(mails, call, "second");
+    report(mails, call, null);
+    mails.letPass(Duration.ofSeconds(59));
+    assertThat(backlog(0)).isEqualTo(new Backlog(List.of(), 0, true));
+    assertThat(sent()).isEmpty();
+
+    mails.letPass(Duration.ofMinutes(5));
+    assertThat(sent()).containsExactly(Map.entry("to ada", "first"));
+    assertThat(mails.pending(MAILS)).isEmpty();
+  }
+
+  @Test
+  void handlerMayReuseTheKeyButCannotReviveItsCall() {
+    handler = (_, _, tx) -> MAILS.start(tx, "ada", "again");
+    mails.call(SEND, "ada");
+    mails.complete(MAILS, "ada", "");
+    assertThat(mails.pending(MAILS)).isEqualTo(Map.of("ada", "again"));
+
+    handler = (_, _, tx) -> tx.rollback();
+    mails.complete(MAILS, "ada", "");
+    assertThat(mails.pending(MAILS)).isEmpty();
+    assertThatThrownBy(() -> mails.complete(MAILS, "ada", ""))
+        .hasMessageContaining("no call 'ada'");
+  }
+
+  @Test
+  void metricsGiveTheAgeOfTheOldestCallAlsoAfterItWasQueuedAgain() throws Exception {
+    report(mails, start("ada"), null);
+    mails.letPass(Duration.ofSeconds(5));
+    mails.call(SEND, "bob");
+    mails.letPass(Duration.ofSeconds(2));
+    assertThat(mails.databaseMetrics())
+        .containsAllEntriesOf(Map.of("calls.pending", 2L, "calls.oldest.seconds", 7L));
+
+    mails.complete(MAILS, "ada", "");
+    assertThat(mails.databaseMetrics())
+        .containsAllEntriesOf(Map.of("calls.pending", 1L, "calls.oldest.seconds", 2L));
+  }
+
+  @Test
+  void queueKeepsAHangingCallWhileManyLaterOnesComplete() {
+    mails.call(SEND, "hangs");
+    for (int i = 0; i < 300; i++) {
+      mails.call(SEND, "k" + i);
+      mails.complete(MAILS, "k" + i, "");
+    }
+    mails.call(SEND, "last");
+
+    assertThat(backlog(0).ready()).extracting(ReadyCall::key).containsExactly("hangs", "last");
+  }
+
+  @Test
+  void releaseWithoutTheTableIsRefusedOnlyWhileACallIsPending(@TempDir Path directory)
+      throws Exception {
+    RocksService retired = RocksService.of(SENT).retiredTimerTables("mails@call");
+    ReadyCall call;
+    try (var state = service.open(directory)) {
+      applyAtFeatureLevel(state, 4, SEND.command("ada"));
+      call = ((CallStore) state).backlog("mails", 0, 1).ready().getFirst();
+    }
+    try (var state = RocksService.of(SENT).open(directory)) {
+      assertThat(state.checkStoredTables().orElseThrow()).contains("call table 'mails'");
+    }
+    try (var state = retired.open(directory)) {
+      assertThat(state.checkStoredTables().orElseThrow()).contains("pending call");
+      assertThatThrownBy(() -> report(state, call, "")).hasMessageContaining("call table 'mails'");
+    }
+
+    try (var state = service.open(directory)) {
+      report(state, call, "");
+    }
+    try (var state = retired.open(directory)) {
+      assertThat(state.checkStoredTables()).isEmpty();
+      report(state, call, "late");
+      assertThat(state.tableProblem()).isEmpty();
+    }
+  }
+}
