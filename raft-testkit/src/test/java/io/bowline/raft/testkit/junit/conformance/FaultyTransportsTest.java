@@ -51,13 +51,13 @@ class FaultyTransportsTest {
   static class Kit extends TransportConformance {
     private final LoopbackNet net = new LoopbackNet();
     private boolean hasCable;
+    private boolean isMeantToFail;
 
     @BeforeEach
     void skipLongTests(TestInfo test) {
       String name = test.getTestMethod().orElseThrow().getName();
-      assumeTrue(
-          !isLong(test) || UNDER_TEST.get().detectedBy().contains(name),
-          "too long to run for every defect");
+      isMeantToFail = UNDER_TEST.get().detectedBy().contains(name);
+      assumeTrue(!isLong(test) || isMeantToFail, "too long to run for every defect");
       // The test of a long absence must also run for a transport that has no proxy.
       hasCable = !name.equals(REDIAL_TEST);
     }
@@ -84,7 +84,8 @@ class FaultyTransportsTest {
 
     @Override
     protected Duration patience() {
-      return Duration.ofSeconds(1);
+      // Only a test that fails waits this long, so a busy machine cannot fail one of the others.
+      return isMeantToFail ? Duration.ofSeconds(1) : MAX_WAIT;
     }
 
     @Override
