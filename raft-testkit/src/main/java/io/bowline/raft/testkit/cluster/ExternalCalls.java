@@ -59,7 +59,7 @@ public final class ExternalCalls {
   }
 
   private void requirePerformers(Served<?, ?> version) {
-    for (String table : tablesOf(version.replica())) {
+    for (String table : version.callTables()) {
       if (!performers.containsKey(table)) {
         throw new IllegalArgumentException(
             "call table '" + table + "' has no function: call ServiceUnderTest.performing");

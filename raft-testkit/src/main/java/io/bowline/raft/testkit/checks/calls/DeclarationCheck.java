@@ -24,11 +24,6 @@ public final class DeclarationCheck {
         && !machine.serviceDeclaration().tables().isEmpty();
   }
 
-  public static boolean usesDates(Served<?, ?> version) {
-    return version.replica() instanceof QueryableStateMachine<?, ?> machine
-        && machine.serviceDeclaration().usesDates();
-  }
-
   /** Throws an {@link AssertionError} if the version cannot follow its previous one. */
   public static void requireCompatible(Served<?, ?> current) {
     Served<?, ?> previous = current.previousVersion();
