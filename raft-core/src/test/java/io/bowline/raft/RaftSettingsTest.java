@@ -294,7 +294,7 @@ class RaftSettingsTest {
   @Test
   void unknownEnvironmentVariableIsOnlyLogged() throws IOException {
     try (LogCapture log = new LogCapture()) {
-      parse("BOWLINE_ELECTON_TIMEOUT=5s", "server.port=80");
+      parse("BOWLINE_ELECTON_TIMEOUT=5s", "BOWLINE_NODES=a:1", "server.port=80");
 
       assertThat(log.lines("unknown property"))
           .containsExactly(

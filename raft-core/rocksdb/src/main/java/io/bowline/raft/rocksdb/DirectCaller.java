@@ -101,6 +101,13 @@ final class DirectCaller implements CommittedBatch<Command, Reply> {
                     "no call '%s' of %s awaits a result; the pending keys are %s"
                         .formatted(key, table, pending(table).keySet())));
     apply(outcome.toCommand().toCommand());
+    if (machine.inspect(view -> table.isUnsettled(view, key))) {
+      throw new IllegalStateException(
+          "the handler of "
+              + table
+              + " has rejected the result, so the call stays pending. Make the handler return, to"
+              + " ignore the result");
+    }
   }
 
   void setNow(Instant date) {

@@ -168,7 +168,8 @@ public final class RocksService
   /**
    * Names timer tables that the service has given up on purpose. A node still refuses a database in
    * which one has a pending timer, because only the older members would fire it. A {@link
-   * DateTable} is named {@code NAME@date} here, and a {@link CallTable} {@code NAME@call}.
+   * DateTable} is named {@code NAME@date} here, and a {@link CallTable} {@code NAME@call}. A call
+   * table that has had a call must stay in this list.
    *
    * @throws IllegalArgumentException if a name is invalid, or is already declared or retired
    */

@@ -125,7 +125,8 @@ final class TableChecker {
         + ", which it does not declare. If the table has rows, this version refuses its next"
         + " start. Declare it with RocksService.tables, or a timer table with RocksService.timers"
         + (tables.stream().anyMatch(id -> id.callTableName() != null)
-            ? ", or a call table with RocksService.calls"
+            ? ", or a call table with RocksService.calls. If this version has renamed a call table,"
+                + " restore the old name instead, and follow docs/operations/diverged.md"
             : "");
   }
 
@@ -216,7 +217,7 @@ final class TableChecker {
         return;
       } else {
         TableId id = TableId.ofKey(first.get(0).getKey());
-        if (!id.isBuiltIn() && (!id.isTimerTable() || hasPendingTimer(id))) {
+        if (!id.isBuiltIn() && isInUse(id)) {
           found.add(id);
         }
         rest = rest.descending ? rest.before(id.span().start) : rest.from(id.span().end);
@@ -224,9 +225,16 @@ final class TableChecker {
     }
   }
 
-  /** A drained timer table keeps a bookkeeping row, which does not count. */
-  private boolean hasPendingTimer(TableId id) {
+  /**
+   * Returns whether a table's rows forbid the start. A drained timer table keeps a bookkeeping row,
+   * which does not count. A drained call table counts until it is retired, because the other
+   * members may start its next call at any time.
+   */
+  private boolean isInUse(TableId id) {
     String calls = id.callTableName();
+    if (!id.isTimerTable() || (calls != null && !declared.retired().contains(id))) {
+      return true;
+    }
     KeySpan span =
         calls == null ? TimerTable.headSpan(id.name()) : CallTable.undeclared(calls).countSpan();
     List<?> head = engine.probe(span, 1);

@@ -155,6 +155,43 @@ class CallTableTest {
   }
 
   @Test
+  void completeFailsIfTheHandlerRejectsTheResult() {
+    handler =
+        (_, _, _) -> {
+          throw new Rejection("unwanted");
+        };
+    mails.call(SEND, "ada");
+
+    assertThatThrownBy(() -> mails.complete(MAILS, "ada", ""))
+        .hasMessageContainingAll("call table 'mails'", "return, to ignore the result");
+    assertThat(mails.pending(MAILS)).containsOnlyKeys("ada");
+  }
+
+  @Test
+  void renamedTableIsRefusedAlthoughNoCallIsPending(@TempDir Path directory) throws Exception {
+    try (var state = service.open(directory)) {
+      applyAtFeatureLevel(state, 4, SEND.command("ada"));
+      report(state, ((CallStore) state).backlog("mails", 0, 1).ready().getFirst(), "");
+    }
+    var reminders = CallTable.of("reminders", Codec.utf8(), Codec.utf8());
+
+    try (var state = RocksService.of(SENT).calls(reminders, (_, _, _) -> {}).open(directory)) {
+      assertThat(state.checkStoredTables().orElseThrow())
+          .contains("call table 'mails'", "restore the old name");
+    }
+  }
+
+  @Test
+  void outcomeForAnUndeclaredTableSuggestsARename(@TempDir Path directory) throws Exception {
+    try (var state = RocksService.of(SENT).open(directory)) {
+      report(state, start("ada"), "");
+
+      assertThat(state.tableProblem().orElseThrow())
+          .contains("call table 'mails'", "restore the old name");
+    }
+  }
+
+  @Test
   void handlerMayReuseTheKeyButCannotReviveItsCall() {
     handler = (_, _, tx) -> MAILS.start(tx, "ada", "again");
     mails.call(SEND, "ada");
@@ -195,7 +232,7 @@ class CallTableTest {
   }
 
   @Test
-  void releaseWithoutTheTableIsRefusedOnlyWhileACallIsPending(@TempDir Path directory)
+  void releaseThatRetiresTheTableIsRefusedOnlyWhileACallIsPending(@TempDir Path directory)
       throws Exception {
     RocksService retired = RocksService.of(SENT).retiredTimerTables("mails@call");
     ReadyCall call;

@@ -100,7 +100,31 @@ class CallsSimTest {
     var service = underTest(serviceWithCallsFrom(1)).performing(Object::new, _ -> {}, _ -> broken);
 
     assertThatThrownBy(() -> cluster.run(service))
-        .hasMessageContainingAll("CALLS_COMPLETE", "card declined");
+        .hasMessageContainingAll("CALLS_COMPLETE", "call table 'pings'", "card declined");
+  }
+
+  @Tag("slow")
+  @SimTest(seeds = 1, nodes = 1, clients = 1, schedule = "# no faults")
+  @SuppressWarnings("NullAway") // The null is the mistake under test.
+  void nullResultIsNamedAsTheCause(SimCluster cluster) {
+    var service =
+        underTest(serviceWithCallsFrom(1))
+            .performing(Object::new, _ -> {}, _ -> PINGS.by((_, _) -> null));
+
+    assertThatThrownBy(() -> cluster.run(service))
+        .hasMessageContainingAll("call table 'pings'", "the function returned null");
+  }
+
+  @Tag("slow")
+  @SimTest(seeds = 1, nodes = 1, clients = 1, schedule = "# no faults")
+  void resultHandlerThatThrowsIsAdvisedToReturn(SimCluster cluster) {
+    var service =
+        underTest(serviceWithCallsFrom(1))
+            .performing(Object::new, _ -> {}, _ -> PINGS.by((_, number) -> number + 1));
+
+    assertThatThrownBy(() -> cluster.run(service))
+        .hasMessageContaining("return, to ignore the result")
+        .hasMessageNotContaining("throw a Rejection");
   }
 
   @SimTest(seeds = 1)

@@ -167,6 +167,8 @@ public final class PropertyReader {
     List<String> valid = Stream.concat(knownKeys.stream(), otherKeys.stream()).toList();
     Map<String, Property> unknown = new TreeMap<>(byNormalizedKey);
     valid.forEach(key -> unknown.remove(normalize(key)));
+    // The CLI's variable, which is often exported in the shell that starts a node.
+    unknown.remove(normalize("BOWLINE_NODES"));
     // In a file, such a property would have no effect.
     JVM_PROPERTIES.stream()
         .filter(key -> System.getProperty(key) != null)

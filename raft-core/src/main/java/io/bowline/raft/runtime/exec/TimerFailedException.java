@@ -8,8 +8,16 @@ public final class TimerFailedException extends RuntimeException
     implements ExceptionRedactor.SafeMessage {
   private static final long serialVersionUID = 1;
 
+  /** Starts the description of a call's result, whose handler runs as a timer's does. */
+  public static final String RESULT_OF = "a result of ";
+
   /** Creates an exception whose message starts with the description of the timer. */
   public TimerFailedException(String timer, Throwable cause) {
     super(timer + " threw " + ExceptionRedactor.redact(cause), cause);
+  }
+
+  /** Returns whether the handler of a call's result has failed. */
+  public boolean isOfResult() {
+    return String.valueOf(getMessage()).startsWith(RESULT_OF);
   }
 }

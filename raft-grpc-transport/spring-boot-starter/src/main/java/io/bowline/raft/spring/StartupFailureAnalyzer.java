@@ -61,6 +61,9 @@ final class StartupFailureAnalyzer extends AbstractFailureAnalyzer<Throwable> {
               .replace(
                   "open() needs RaftHost.Builder.autopilot",
                   "bowline.start=auto needs bowline.autopilot.hosts-file or bowline.members");
+      if (problems.contains("CallPerformer bean")) {
+        return analysis(problems, "Declare one CallPerformer bean for each call table", cause);
+      }
       String named = propertiesFor(problems);
       return analysis(problems, "Check " + (named.isEmpty() ? properties : named), cause);
     } else if (cause instanceof RaftException refusal) {

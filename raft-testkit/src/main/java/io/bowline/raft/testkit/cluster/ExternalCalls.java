@@ -1,5 +1,7 @@
 package io.bowline.raft.testkit.cluster;
 
+import static java.util.Objects.requireNonNull;
+
 import io.bowline.raft.CallPerformer;
 import io.bowline.raft.runtime.call.CallStore;
 import io.bowline.raft.runtime.exec.FailureTracker;
@@ -34,8 +36,8 @@ public final class ExternalCalls {
   private final List<Runnable> checks = new ArrayList<>();
   private boolean injectsFaults;
 
-  /** The last exception of the service's own functions. */
-  private @Nullable Exception lastFailure;
+  /** By call table, the last failure of the service's own function. */
+  private final Map<String, Exception> lastFailures = new TreeMap<>();
 
   ExternalCalls(Simulation simulation, Served<?, ?> service) {
     this.simulation = simulation;
@@ -110,11 +112,11 @@ public final class ExternalCalls {
 
   private <Q, R> R perform(CallPerformer<Q, R> performer, String key, Q request) throws Exception {
     try {
-      return performer.body().perform(key, request);
+      return requireNonNull(performer.body().perform(key, request), "the function returned null");
     } catch (AssertionError broken) {
       throw failure("FAKE_SYSTEM", String.valueOf(broken.getMessage()), broken);
     } catch (Exception e) {
-      lastFailure = e;
+      lastFailures.put(performer.type().name(), e);
       throw e;
     }
   }
@@ -128,16 +130,29 @@ public final class ExternalCalls {
     }
   }
 
-  /** Returns the failure of a run in which a call stays pending. */
-  public SimulationFailure stuck() {
-    String cause =
-        lastFailure == null
-            ? "Its result is null or cannot be encoded, or its handler rejects it"
-            : "The function last threw " + FailureTracker.describe(lastFailure);
-    return failure(
-        "CALLS_COMPLETE",
-        "a call stays pending after the faults have ended. " + cause,
-        lastFailure);
+  /** Returns the failure of a run in which a call stays pending in these state machines. */
+  public SimulationFailure stuck(List<?> replicas) {
+    String problem = "a call stays pending after the faults have ended";
+    if (!replicas.isEmpty() && replicas.getFirst() instanceof CallStore store) {
+      for (String table : store.callTables()) {
+        CallStore.Backlog backlog = store.backlog(table, 0, 0);
+        String inTable = problem + ", in call table '" + table + "'. ";
+        if (backlog.hasHandlerFailed()) {
+          return failure(
+              "CALLS_COMPLETE",
+              inTable + "The result's handler keeps throwing. Make it return, to ignore the result",
+              null);
+        } else if (backlog.failures() > 0) {
+          Exception last = lastFailures.get(table);
+          String cause =
+              last == null
+                  ? "Its result is too large, or fails in its codec"
+                  : "The last failure was " + FailureTracker.describe(last);
+          return failure("CALLS_COMPLETE", inTable + cause, last);
+        }
+      }
+    }
+    return failure("CALLS_COMPLETE", problem, null);
   }
 
   private SimulationFailure failure(String check, String problem, @Nullable Throwable cause) {

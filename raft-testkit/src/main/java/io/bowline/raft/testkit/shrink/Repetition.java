@@ -15,7 +15,8 @@ public final class Repetition {
   public static final String DOES_NOT_REPEAT =
       "the same plan does not repeat: the service is nondeterministic. Look for a "
           + "clock, a random number, a thread, an identity hash"
-          + " or a static field in the state machine, its codecs and the request generators";
+          + " or a static field in the state machine, its codecs and the request generators,"
+          + " and in a call's function or its fake";
 
   private Repetition() {}
 

@@ -2,6 +2,8 @@ package io.bowline.raft.examples.mail;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.CallPerformer;
@@ -14,12 +16,16 @@ import io.bowline.raft.rocksdb.KeyCodec;
 import io.bowline.raft.rocksdb.RocksService;
 import io.bowline.raft.rocksdb.Table;
 import java.time.Duration;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.diagnostics.FailureAnalysis;
+import org.springframework.boot.diagnostics.FailureAnalyzer;
 import org.springframework.context.annotation.Bean;
+import org.springframework.core.io.support.SpringFactoriesLoader;
 
 /** The starter's own tests have no RocksDB, and so no service with calls. */
 @Tag("slow")
@@ -80,6 +86,21 @@ class CallPerformerBeanTest {
           .until(
               () -> client.readAndWait(RECEIPT, "ada").orElseThrow(), "sent welcome/ada"::equals);
     }
+  }
+
+  @Test
+  void failureAnalysisAsksForTheMissingBean() {
+    Throwable failure = catchThrowable(() -> application(Service.class).run());
+
+    assertThat(
+            SpringFactoriesLoader.forDefaultResourceLocation()
+                .load(FailureAnalyzer.class, (_, _, _) -> {})
+                .stream()
+                .flatMap(analyzer -> Stream.ofNullable(analyzer.analyze(failure)))
+                .map(FailureAnalysis::getAction))
+        .first(STRING)
+        .contains("CallPerformer bean")
+        .doesNotContain("bowline.directory");
   }
 
   @Test
