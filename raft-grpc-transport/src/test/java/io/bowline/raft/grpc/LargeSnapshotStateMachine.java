@@ -10,7 +10,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
 import java.util.SplittableRandom;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Counts commands. Its snapshots have a configurable size and deterministic content, which restore
@@ -19,7 +18,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class LargeSnapshotStateMachine implements StateMachine<String, Long>, Snapshottable {
   private static final int CHUNK_BYTES = 64 << 10;
 
-  final AtomicInteger restored = new AtomicInteger();
   volatile long count;
   private final int pieces;
 
@@ -74,6 +72,5 @@ final class LargeSnapshotStateMachine implements StateMachine<String, Long>, Sna
       }
     }
     count = snapshotCount;
-    restored.incrementAndGet();
   }
 }

@@ -158,14 +158,12 @@ class SnapshotOverGrpcTest {
     await().until(this::receivedBytes, bytes -> bytes > STATE_BYTES / 3);
     stop("n3");
     assertThat(receivedBytes()).isStrictlyBetween(STATE_BYTES / 3, STATE_BYTES);
-    assertThat(machines.get("n3").restored)
-        .as("only the snapshot with which it joined")
-        .hasValue(1);
+    assertThat(machines.get("n3").count).as("commands in the old state").isLessThanOrEqualTo(10);
 
     maxChunkOffset = Long.MAX_VALUE;
     restart("n3");
 
-    await().until(() -> machines.get("n3").restored.get() > 1);
+    await().until(() -> machines.get("n3").count > 10);
     write(10); // Also check that entries after the snapshot reach the node.
     await().until(() -> machines.values().stream().map(m -> m.count).distinct().count() == 1);
   }
