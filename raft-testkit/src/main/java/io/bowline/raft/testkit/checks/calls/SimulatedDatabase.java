@@ -329,7 +329,7 @@ public final class SimulatedDatabase<C, R>
   public void restore(InputStream state) throws Exception {
     state.skipNBytes(paddingBytes);
     ((Snapshottable) machine).restore(state);
-    commit(((Snapshottable) machine).snapshot(), List.of());
+    commit(isolate(((Snapshottable) machine).snapshot()), List.of());
     unsyncedRestore = lastTransaction;
   }
 
