@@ -118,7 +118,12 @@ public final class NodeStartupPolicy {
     if (cluster.hosts().autopilot()) {
       return group.open();
     } else if (mode == StartMode.BOOTSTRAP_OR_RESUME) {
-      return openInitialMember(group, storage, initial);
+      // A corrupt directory can lack its identity, and bootstrap would not rebuild it.
+      boolean hasCorruptReplica =
+          cluster.protocol().isCorrupted(slot) && cluster.protocol().bootstrap().isComplete(slot);
+      return hasCorruptReplica
+          ? group.bootstrapOrResume(initial)
+          : openInitialMember(group, storage, initial);
     }
     return exists(storage) ? group.resume() : group.join();
   }
