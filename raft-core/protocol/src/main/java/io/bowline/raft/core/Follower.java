@@ -357,6 +357,10 @@ final class Follower implements Role {
 
   void onQuiesceOffer(Message.Quiesce offer, Peer sender) {
     isQuiescent = Quiescence.tryAcceptOffer(state, offer, sender);
+    if (isQuiescent) {
+      // After a snapshot, the offer can be the only message with the leader's commit index.
+      state.startupCatchUp.onLeaderCommit(offer.commit(), /* isCapped= */ false);
+    }
   }
 
   @Override
