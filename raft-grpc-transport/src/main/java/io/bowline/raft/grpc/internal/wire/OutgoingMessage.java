@@ -19,7 +19,8 @@ public abstract class OutgoingMessage extends InputStream implements KnownLength
 
   /**
    * Per-thread buffer for encoding small messages, the common case. It grows on demand, up to
-   * {@link #SMALL_BYTES}.
+   * {@link #SMALL_BYTES}. Virtual threads have none, because any caller of a client may send its
+   * requests, and each of thousands would keep a buffer.
    */
   private static final ThreadLocal<byte[]> SCRATCH = ThreadLocal.withInitial(() -> new byte[0]);
 
@@ -36,7 +37,7 @@ public abstract class OutgoingMessage extends InputStream implements KnownLength
   @Override
   public final int drainTo(OutputStream target) throws IOException {
     int byteLength = remaining;
-    if (byteLength <= SMALL_BYTES) {
+    if (byteLength <= SMALL_BYTES && !Thread.currentThread().isVirtual()) {
       byte[] scratch = SCRATCH.get();
       if (scratch.length < byteLength) {
         scratch = new byte[Math.min(SMALL_BYTES, 2 * byteLength)];
@@ -47,7 +48,8 @@ public abstract class OutgoingMessage extends InputStream implements KnownLength
       out.checkNoSpaceLeft();
       target.write(scratch, 0, byteLength);
     } else {
-      CodedOutputStream out = CodedOutputStream.newInstance(target, BUFFER_BYTES);
+      CodedOutputStream out =
+          CodedOutputStream.newInstance(target, Math.min(byteLength, BUFFER_BYTES));
       encode(out);
       out.flush();
     }
