@@ -36,10 +36,10 @@ class BenchCommandsTest {
         "rolling --rounds=1 --rate=200 --warmup=1 --rest=0",
         "longest gap while a node comes up, ms: \\d"),
     READS(
-        "reads --outstanding=1 --spread=2 --seconds=0.2 --rounds=1 --warmup-rounds=1",
+        "reads --outstanding=1 --spread=2 --seconds=0.2 --rounds=1 --prewarm=1",
         "server CPU per read"),
     WATCHERS(
-        "watchers --watchers=500 --seconds=0.2 --rounds=1 --warmup-rounds=0 --samples=20",
+        "watchers --watchers=500 --seconds=0.2 --rounds=1 --prewarm=0 --samples=20",
         "p50 delay of a watch"),
     CLIENTS("clients --clients=10 --seconds=2", "connections of this process: \\d"),
     STRANGERS(

@@ -160,16 +160,6 @@ public final class BenchCluster implements AutoCloseable {
         flags, server.getName(), NodeArguments.format(cluster, number, arguments));
   }
 
-  /** Returns the CPU time of all servers so far, excluding JIT compilation. */
-  public double cpuSeconds() throws IOException {
-    double seconds = 0;
-    for (int number = 0; number < nodes.size(); number++) {
-      long pid = nodes.process(number).pid();
-      seconds += SystemStats.cpuSeconds(pid) - SystemStats.compilerSeconds(pid);
-    }
-    return seconds;
-  }
-
   @Override
   public void close() throws IOException {
     client.close();

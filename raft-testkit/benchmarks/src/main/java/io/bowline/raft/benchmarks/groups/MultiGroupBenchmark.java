@@ -107,7 +107,7 @@ public final class MultiGroupBenchmark extends Benchmark {
       Sleeper.seconds(idleSeconds);
       double[] cpu = new double[MultiGroupCluster.SIZE];
       for (int number = 0; number < cpu.length; number++) {
-        cpu[number] = SystemStats.cpuSeconds(cluster.nodes.process(number).pid());
+        cpu[number] = cpuSecondsWithoutJit(cluster.nodes.process(number).pid());
       }
       Sleeper.seconds(idleSeconds);
       for (int number = 0; number < cpu.length; number++) {
@@ -148,13 +148,18 @@ public final class MultiGroupBenchmark extends Benchmark {
         30);
   }
 
+  /** The JIT compilers keep working on the code of the bootstrap after the groups are idle. */
+  private static double cpuSecondsWithoutJit(long pid) throws IOException {
+    return SystemStats.cpuSeconds(pid) - SystemStats.compilerSeconds(pid);
+  }
+
   private void checkIdleUsage(MultiGroupCluster cluster, int number, double cpuBefore)
       throws IOException {
     long pid = cluster.nodes.process(number).pid();
     String name = cluster.nodes.name(number) + " idle, ";
     double each = cluster.groups;
     bounds.atMost(
-        name + "% of a core", 100 * (SystemStats.cpuSeconds(pid) - cpuBefore) / idleSeconds, 5);
+        name + "% of a core", 100 * (cpuSecondsWithoutJit(pid) - cpuBefore) / idleSeconds, 5);
     try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid + "/task"))) {
       bounds.atMost(name + "threads", (double) threads.count(), 32);
     }

@@ -10,19 +10,33 @@ public final class JitWarmup {
   /** The compilers of all processes together count as quiet below this many busy cores. */
   private static final double QUIET_CORES = 0.1;
 
+  /** A part of a workload, which takes about a second or longer. */
+  public interface Step<E extends Exception> {
+    void run() throws IOException, E;
+  }
+
   private JitWarmup() {}
 
-  /** Returns after a quiet window, or prints a warning and returns after {@code maxSeconds}. */
+  /** Like {@link #repeatUntilQuiet}, for a workload that runs on other threads. */
   public static void awaitQuiet(ProcessCluster servers, double maxSeconds) throws IOException {
-    for (double left = maxSeconds; left > 0; left -= WINDOW_SECONDS) {
-      double window = Math.min(left, WINDOW_SECONDS);
+    repeatUntilQuiet(
+        servers, maxSeconds, () -> Sleeper.seconds(Math.min(maxSeconds, WINDOW_SECONDS)));
+  }
+
+  /** Returns after a quiet step, or prints a warning and returns after {@code maxSeconds}. */
+  public static <E extends Exception> void repeatUntilQuiet(
+      ProcessCluster servers, double maxSeconds, Step<E> step) throws IOException, E {
+    for (double left = maxSeconds; left > 0; ) {
       double before = compilerSeconds(servers);
-      Sleeper.seconds(window);
+      long began = System.nanoTime();
+      step.run();
+      double elapsed = (System.nanoTime() - began) / 1e9;
       // The total falls when the JVM stops a spare compiler thread, which hides the others' work.
       double used = compilerSeconds(servers) - before;
-      if (used >= 0 && used < QUIET_CORES * window) {
+      if (used >= 0 && used < QUIET_CORES * elapsed) {
         return;
       }
+      left -= elapsed;
     }
     if (maxSeconds > 0) {
       System.err.println(

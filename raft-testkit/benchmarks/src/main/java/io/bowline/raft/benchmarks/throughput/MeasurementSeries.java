@@ -3,6 +3,7 @@ package io.bowline.raft.benchmarks.throughput;
 import io.bowline.raft.benchmarks.cluster.BenchCluster;
 import io.bowline.raft.benchmarks.load.ClosedLoop;
 import io.bowline.raft.benchmarks.measure.PerformanceTargetChecker;
+import io.bowline.raft.benchmarks.measure.ResourceCounts;
 import io.bowline.raft.benchmarks.measure.Sleeper;
 import io.bowline.raft.model.Outcome;
 import java.io.IOException;
@@ -18,14 +19,22 @@ import org.HdrHistogram.Histogram;
 
 /** Repeated measurements of one workload, interleaved with those of other workloads. */
 final class MeasurementSeries {
+  static final String HEADER =
+      "| call | outstanding | op/s | p50 ms | p99 ms | servers' CPU us/op | JIT us/op "
+          + "| gRPC messages/op |\n|---|--:|--:|--:|--:|--:|--:|--:|";
+
   private static final double LEAD_IN_SECONDS = 0.1;
   private static final double DRAIN_SECONDS = 15;
 
   /** Makes one call of one client. */
   interface Call extends Supplier<CompletableFuture<Outcome<Long>>> {}
 
-  /** One measurement. CPU time is per call, summed over all servers, excluding JIT compilation. */
-  record Window(double perSecond, double p50Micros, double p99Micros, double cpuMicros) {}
+  /** One measurement. */
+  record Window(double perSecond, double p50Micros, double p99Micros, ResourceCounts perCall) {
+    double cpuMicros() {
+      return perCall.cpuMicros();
+    }
+  }
 
   private final String name;
   private final int outstanding;
@@ -42,7 +51,7 @@ final class MeasurementSeries {
   /** Runs the workload for the given time and records the result as one measurement. */
   void measure(BenchCluster cluster, double seconds) throws IOException {
     List<ClosedLoop> loops = clients.stream().map(ClosedLoop::new).toList();
-    double cpuBefore = cluster.cpuSeconds();
+    ResourceCounts before = ResourceCounts.of(cluster.nodes);
     loops.forEach(loop -> loop.start(outstanding));
     Sleeper.seconds(LEAD_IN_SECONDS);
     loops.forEach(loop -> loop.measure(true));
@@ -69,7 +78,7 @@ final class MeasurementSeries {
             latencies.getTotalCount() / elapsed,
             latencies.getValueAtPercentile(50) / 1e3,
             latencies.getValueAtPercentile(99) / 1e3,
-            (cluster.cpuSeconds() - cpuBefore) * 1e6 / calls));
+            ResourceCounts.of(cluster.nodes).perOperationSince(before, calls)));
   }
 
   /** Discards the measurements taken during warm-up. */
@@ -95,14 +104,16 @@ final class MeasurementSeries {
   String row() {
     return String.format(
         Locale.ROOT,
-        "| %s | %s%d | %,.0f | %.3f | %.3f | %.2f |",
+        "| %s | %s%d | %,.0f | %.3f | %.3f | %.2f | %.2f | %.3f |",
         name,
         clients.size() == 1 ? "" : clients.size() + " x ",
         outstanding,
         median(Window::perSecond),
         median(Window::p50Micros) / 1e3,
         median(Window::p99Micros) / 1e3,
-        median(Window::cpuMicros));
+        median(Window::cpuMicros),
+        median(window -> window.perCall().compilerMicros()),
+        median(window -> window.perCall().messages()));
   }
 
   private double median(Function<Window, Double> metric) {

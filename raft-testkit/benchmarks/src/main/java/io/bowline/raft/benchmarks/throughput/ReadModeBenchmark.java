@@ -12,7 +12,6 @@ import io.bowline.raft.model.ReadMode;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
@@ -33,7 +32,12 @@ public final class ReadModeBenchmark extends Benchmark {
   private static final byte[] COMMAND = new byte[32];
   private static final byte[] QUERY = new byte[0];
 
-  @Option(names = "--outstanding", split = ",", defaultValue = "1,64,1024")
+  @Option(
+      names = "--outstanding",
+      split = ",",
+      arity = "0..1",
+      defaultValue = "1,64,1024",
+      description = "Outstanding calls of one client in each mode. Without a value, skips these.")
   List<Integer> outstanding = List.of();
 
   @Option(
@@ -43,17 +47,7 @@ public final class ReadModeBenchmark extends Benchmark {
       description = "Outstanding calls per client when three clients read concurrently.")
   List<Integer> spread = List.of();
 
-  @Option(
-      names = "--seconds",
-      defaultValue = "0.6",
-      description = "Length of each measurement window.")
-  double seconds;
-
-  @Option(names = "--rounds", defaultValue = "7", description = "Number of windows per workload.")
-  int rounds;
-
-  @Option(names = "--warmup-rounds", defaultValue = "5", description = "Initial rounds to discard.")
-  int warmupRounds;
+  @Mixin AlternatingRounds rounds = new AlternatingRounds();
 
   @Mixin ServerOptions servers = new ServerOptions();
 
@@ -76,11 +70,8 @@ public final class ReadModeBenchmark extends Benchmark {
           offset -> open(cluster, transport, (leader + offset) % 3);
       planModes(cluster.client, clientAtLeaderOffset.apply(1), ReadMode.atLeast(written));
       spread.forEach(each -> planSpread(clientAtLeaderOffset, each));
-      measure(cluster);
+      rounds.run(cluster, table, (series, seconds) -> series.measure(cluster, seconds));
       clients.forEach(RaftClient::close);
-      System.out.println(
-          "| call | outstanding | op/s | p50 ms | p99 ms | servers' CPU us/op |\n|---|---|---|---|---|---|");
-      table.forEach(series -> System.out.println(series.row()));
       bounds.atMost("changes of term", (double) (cluster.term() - term), 0);
     }
     checks.forEach(check -> check.accept(bounds));
@@ -156,24 +147,5 @@ public final class ReadModeBenchmark extends Benchmark {
     MeasurementSeries series = new MeasurementSeries(name, each, calls);
     table.add(series);
     return series;
-  }
-
-  /**
-   * Runs all rounds, reversing the order each time so that no workload always follows the same one.
-   */
-  private void measure(BenchCluster cluster) throws IOException {
-    List<MeasurementSeries> order = new ArrayList<>(table);
-    for (int round = 1; round <= warmupRounds + rounds; round++) {
-      System.out.printf(
-          "round %d of %d%s%n",
-          round, warmupRounds + rounds, round <= warmupRounds ? ", to warm up" : "");
-      for (MeasurementSeries series : order) {
-        series.measure(cluster, seconds);
-      }
-      if (round == warmupRounds) {
-        table.forEach(MeasurementSeries::clear);
-      }
-      Collections.reverse(order);
-    }
   }
 }

@@ -3,6 +3,7 @@ package io.bowline.raft.benchmarks.throughput;
 import static io.bowline.raft.benchmarks.cluster.LastKeyRegister.IS_LAST;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
 import io.bowline.raft.benchmarks.cluster.BenchCluster;
 import io.bowline.raft.benchmarks.cluster.BenchNode;
 import io.bowline.raft.benchmarks.cluster.Benchmark;
@@ -14,6 +15,7 @@ import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.grpc.GrpcClientTransport;
 import io.bowline.raft.model.Outcome;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,30 +43,28 @@ public final class WatcherBenchmark extends Benchmark {
   @Option(names = "--watchers", defaultValue = "10000", description = "Number of idle watchers.")
   int watchers;
 
-  @Option(names = "--seconds", defaultValue = "1.5", description = "Length of each window.")
-  double seconds;
-
-  @Option(names = "--rounds", defaultValue = "9", description = "Pairs of measurement windows.")
-  int rounds;
-
-  @Option(names = "--warmup-rounds", defaultValue = "4", description = "Initial rounds to discard.")
-  int warmupRounds;
-
   @Option(names = "--samples", defaultValue = "1000", description = "Delays to measure.")
   int samples;
+
+  @Mixin AlternatingRounds rounds = new AlternatingRounds();
 
   @Mixin ServerOptions servers = new ServerOptions();
 
   @Override
   protected int run() throws IOException, InterruptedException {
-    if (watchers < 1 || watchers > MAX_WATCHERS || rounds < 1 || samples < 1) {
+    if (watchers < 1 || watchers > MAX_WATCHERS || rounds.count < 1 || samples < 1) {
       throw new ParameterException(
           spec.commandLine(),
           "--watchers must be 1 to " + MAX_WATCHERS + ", and --rounds and --samples at least 1");
     }
     PerformanceTargetChecker bounds = new PerformanceTargetChecker();
     try (BenchCluster cluster =
-            servers.start(directory, 3, BenchNode.WATCHES_FLAG, MemoryStats.TRACK_DIRECT);
+            servers.start(
+                directory,
+                3,
+                BenchNode.WATCHES_FLAG,
+                MemoryStats.TRACK_DIRECT,
+                "-XX:MaxHeapFreeRatio=100");
         GrpcClientTransport transport = cluster.transport()) {
       cluster.client.submitAndWait(new byte[1]).orElseThrow();
       long term = cluster.term();
@@ -147,27 +147,22 @@ public final class WatcherBenchmark extends Benchmark {
         new MeasurementSeries("write, no watchers", OUTSTANDING_WRITES, List.of(write));
     MeasurementSeries with =
         new MeasurementSeries("write, idle watchers", OUTSTANDING_WRITES, List.of(write));
-    for (int round = 1; round <= warmupRounds + rounds; round++) {
-      System.out.printf(
-          "round %d of %d%s%n",
-          round, warmupRounds + rounds, round <= warmupRounds ? ", to warm up" : "");
-      for (MeasurementSeries series :
-          round % 2 == 0 ? List.of(with, without) : List.of(without, with)) {
-        IdleWatchers idle = series == with ? new IdleWatchers(cluster, transport) : null;
-        series.measure(cluster, seconds);
-        if (idle != null) {
-          idle.close();
-        }
-      }
-      if (round == warmupRounds) {
-        with.clear();
-        without.clear();
-      }
-    }
-    System.out.println(
-        "| call | outstanding | op/s | p50 ms | p99 ms | servers' CPU us/op |\n|---|---|---|---|---|---|");
-    System.out.println(without.row());
-    System.out.println(with.row());
+    // Neither here nor in the servers may a full collection shrink the heap for the next window.
+    ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
+        .setVMOption("MaxHeapFreeRatio", "100");
+    int leader = cluster.leader();
+    rounds.run(
+        cluster,
+        List.of(without, with),
+        (series, seconds) -> {
+          try (IdleWatchers _ = series == with ? new IdleWatchers(cluster, transport) : null) {
+            // Watchers that have been idle for long are in the old generation. These are new, so
+            // every young collection of the window would copy them, in the leader and the client.
+            cluster.ask(leader, "memory");
+            System.gc();
+            series.measure(cluster, seconds);
+          }
+        });
     return with.ratioTo(without, MeasurementSeries.Window::perSecond);
   }
 
