@@ -159,6 +159,11 @@ public abstract class Actor implements Runnable {
     return current == RETIRED || (current == IDLE && !hasWork());
   }
 
+  /** Whether an iteration is running. Thread-safe. */
+  final boolean isRunning() {
+    return state == RUNNING;
+  }
+
   /** Whether an iteration is scheduled or running. Thread-safe. */
   public final boolean isAwake() {
     int current = state;

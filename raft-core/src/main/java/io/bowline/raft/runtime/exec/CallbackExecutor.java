@@ -12,8 +12,11 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>A callback may block on a future that only a later callback completes. A watchdog timer
  * detects the stall and runs the queued callbacks on a spare thread, newest first, because the
  * awaited request was probably submitted last. A blocked callback therefore delays other outcomes,
- * including timeouts, by at most twice {@link #STUCK_NANOS}. The watchdog also runs the callbacks
- * if the user's executor rejects or drops tasks.
+ * including timeouts, by at most twice {@link #STUCK_NANOS}.
+ *
+ * <p>If the user's executor rejects, drops or delays its task, no callback is blocked, so a spare
+ * thread runs that task and keeps the order. Virtual threads are delayed while all carriers are
+ * busy.
  *
  * <p>This is the callback stage. Any thread may submit.
  */
@@ -123,7 +126,9 @@ final class CallbackExecutor extends Actor implements Executor {
       try {
         int threads = Math.max(1, busySpares.get());
         for (int i = 0; i < threads && !waiting.isEmpty(); i++) {
-          environment.spareCallbackExecutor().execute(this::drainNewestFirst);
+          environment
+              .spareCallbackExecutor()
+              .execute(isRunning() ? this::drainNewestFirst : this::drainInOrder);
         }
       } catch (Throwable e) { // all spare threads are busy; the next check retries
         guard.reportFailure("no thread is available for a callback; will retry", e);
@@ -131,6 +136,13 @@ final class CallbackExecutor extends Actor implements Executor {
     }
     startedAtLastCheck = started;
     scheduleCheck();
+  }
+
+  private void drainInOrder() {
+    while (hasWork() && !isRunning()) {
+      run(); // if a task is scheduled
+      wakeOnCallingThread(); // if none could be
+    }
   }
 
   private void drainNewestFirst() {

@@ -141,6 +141,21 @@ class CallbackExecutorTest {
   }
 
   @Test
+  void callbacksKeepTheirOrderIfTheExecutorIsLate() {
+    List<Runnable> neverStarted = new CopyOnWriteArrayList<>();
+    Executor callbacks = callbacks(newEnvironment(neverStarted::add));
+    List<Integer> order = new CopyOnWriteArrayList<>();
+
+    for (int i = 0; i < 1_000; i++) {
+      int number = i;
+      callbacks.execute(() -> order.add(number));
+    }
+
+    await().until(() -> order.size() == 1_000);
+    assertThat(order).isSorted();
+  }
+
+  @Test
   void preservesInterruptStatusOfThread() {
     Executor callbacks = callbacks(newEnvironment(Runnable::run));
     callbacks.execute(() -> Thread.currentThread().interrupt());
