@@ -7,11 +7,13 @@ import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateMachine;
 import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.client.RaftClientBuilder;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.Outcome;
 import io.bowline.raft.protocol.Frame;
 import io.bowline.raft.protocol.SessionHeader;
 import io.bowline.raft.runtime.exec.EnvironmentInjector;
@@ -28,6 +30,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /**
@@ -56,12 +59,23 @@ final class BusyGroup {
   final Simulation simulation;
   private final SimulatedNetwork network;
   private final List<Node> nodes = new ArrayList<>();
-  private final long maxUncommittedBytes;
+  private final RaftConfig config;
   private int machinesUsed = MEMBERS;
 
   /** Starts the group, and runs until it has elected a leader. */
   BusyGroup(long seed, Duration fsync, long maxUncommittedBytes) {
-    this.maxUncommittedBytes = maxUncommittedBytes;
+    this(seed, fsync, maxUncommittedBytes, RaftConfig.defaults().proposalTimeout());
+  }
+
+  BusyGroup(long seed, Duration fsync, long maxUncommittedBytes, Duration proposalTimeout) {
+    config =
+        RaftConfig.builder()
+            .maxBatchBytes(4 << 10)
+            .maxInflightBytes(MAX_INFLIGHT_BYTES)
+            .maxCommandBytes(1 << 10)
+            .maxUncommittedBytes(maxUncommittedBytes)
+            .proposalTimeout(proposalTimeout)
+            .build();
     simulation = new Simulation(seed);
     network = new SimulatedNetwork(simulation, NetworkSettings.faultFree(), MACHINES);
     for (int slot = 0; slot < MEMBERS; slot++) {
@@ -73,6 +87,10 @@ final class BusyGroup {
   }
 
   RaftClient<Integer, Integer> openClient(Duration timeout) {
+    return clientBuilder(timeout).open();
+  }
+
+  RaftClientBuilder<Integer, Integer> clientBuilder(Duration timeout) {
     Life process = new Life(machinesUsed++, 1);
     return RaftClient.builder()
         .group(Names.GROUP)
@@ -81,8 +99,14 @@ final class BusyGroup {
         .addresses(IntStream.range(0, MEMBERS).mapToObj(Names::address).toList())
         .transport(network.clientTransport(process))
         .environment(environment(process).forClient())
-        .timeout(timeout)
-        .open();
+        .timeout(timeout);
+  }
+
+  /** Proposes on the leader's own node, or on any node if none leads. */
+  CompletableFuture<Outcome<Integer>> propose(int replyBytes) {
+    Node leader =
+        nodes.stream().filter(node -> node.raft.isLeader()).findFirst().orElse(nodes.getFirst());
+    return leader.raft.propose(replyBytes);
   }
 
   void after(Duration delay, Runnable action) {
@@ -165,13 +189,6 @@ final class BusyGroup {
               .node(Names.id(slot))
               .transport(network.transport(process, Names.address(slot)));
       EnvironmentInjector.inject(host, environment(process));
-      RaftConfig config =
-          RaftConfig.builder()
-              .maxBatchBytes(4 << 10)
-              .maxInflightBytes(MAX_INFLIGHT_BYTES)
-              .maxCommandBytes(1 << 10)
-              .maxUncommittedBytes(maxUncommittedBytes)
-              .build();
       try {
         var storage = disk.mount(process);
         var group =

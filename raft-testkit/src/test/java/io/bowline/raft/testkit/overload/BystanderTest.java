@@ -75,6 +75,31 @@ class BystanderTest {
     assertThat(jobOutcomes).hasSize(400).allMatch(Outcome::hasReply);
   }
 
+  /** Proposes this many seconds of work at once on the leader, and returns the outcomes. */
+  private List<Outcome<Integer>> runLocalBurst(int seconds) {
+    List<Outcome<Integer>> outcomes = new ArrayList<>();
+    for (int i = 0; i < seconds * SlowDisk.ENTRIES_PER_SECOND; i++) {
+      group.after(
+          Duration.ZERO,
+          () -> {
+            var _ = group.propose(1).thenAccept(outcomes::add);
+          });
+    }
+    group.simulation.run(Duration.ofSeconds(seconds + 1));
+    return outcomes;
+  }
+
+  @Test
+  void burstOnTheLeaderLosesNothingAfterAnEarlierOneTimedOut() {
+    assertThat(runLocalBurst(13))
+        .filteredOn(Outcome.Unknown.class::isInstance)
+        .hasSizeGreaterThan(100);
+
+    assertThat(runLocalBurst(8))
+        .hasSize(8 * SlowDisk.ENTRIES_PER_SECOND)
+        .allMatch(Outcome::hasReply);
+  }
+
   @Test
   void readsSucceedWhileCommandsAreRefused() {
     Callers crowd = startOverload();

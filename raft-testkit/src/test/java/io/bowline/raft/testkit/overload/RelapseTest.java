@@ -28,4 +28,19 @@ class RelapseTest {
 
     assertThat(callers.awaitServedShare(callers.runFor(Duration.ofSeconds(30)))).isEqualTo(1);
   }
+
+  @Test
+  void callersOnTheLeaderThatResubmitAreServedAfterABurst() {
+    BusyGroup group =
+        new BusyGroup(
+            1, Duration.ofMillis(5), BusyGroup.DEFAULT_QUEUE_BYTES, Duration.ofSeconds(3));
+    Callers callers =
+        new Callers(group, "callers", 2.5 * SlowDisk.ENTRIES_PER_SECOND, /* tries= */ 3);
+    callers.keepCalling(() -> group.propose(1));
+    group.simulation.run(Duration.ofSeconds(20));
+    callers.setRate(0.6 * SlowDisk.ENTRIES_PER_SECOND);
+    group.simulation.run(Duration.ofSeconds(30));
+
+    assertThat(callers.awaitServedShare(callers.runFor(Duration.ofSeconds(30)))).isEqualTo(1);
+  }
 }
