@@ -311,9 +311,11 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * Limits the number of pending calls. Further calls complete immediately as {@code
-   * NotCommitted(Overloaded)}, unless {@link #waitForCapacity} is set. Keep it below the group's
-   * {@code maxRepliesPerSession}.
+   * Limits the number of pending calls. Keep it below the group's {@code maxRepliesPerSession}.
+   *
+   * <p>Further calls end as {@code NotCommitted(Overloaded)}, unless {@link #waitForCapacity} is
+   * set. A future is refused immediately. A blocking call first waits for capacity, in arrival
+   * order, for up to a tenth of the {@link #timeout}. No future overtakes a waiting call.
    *
    * @param value 1 to 1,048,576; 2,048 by default
    * @return this builder
@@ -324,8 +326,8 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * Limits the total encoded size of pending calls. Further calls complete immediately as {@code
-   * NotCommitted(Overloaded)}, unless {@link #waitForCapacity} is set.
+   * Limits the total encoded size of pending calls. Further calls wait or are refused, as they are
+   * beyond {@link #maxInFlight}.
    *
    * @param value bytes, at least 1; 64 MiB by default
    * @return this builder
@@ -336,8 +338,8 @@ public final class RaftClientBuilder<C, R> {
   }
 
   /**
-   * Sets whether a call beyond {@link #maxInFlight} or {@link #maxInFlightBytes} waits instead of
-   * being refused. Calls are admitted in order, and the wait counts toward the {@link #timeout}.
+   * Sets whether a call beyond {@link #maxInFlight} or {@link #maxInFlightBytes} waits for its
+   * whole {@link #timeout} instead of being refused. Calls are admitted in order.
    *
    * <p>{@code submit} and {@code query} then block until the call is admitted, which slows a
    * producer to the speed of the group. Do not call them from an event loop, or from the callbacks

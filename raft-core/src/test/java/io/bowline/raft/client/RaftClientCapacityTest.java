@@ -2,6 +2,7 @@ package io.bowline.raft.client;
 
 import static io.bowline.raft.Polling.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.client.ScriptedNodes.ScriptedConnection;
 import io.bowline.raft.model.Outcome;
@@ -14,8 +15,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests {@link RaftClientBuilder#waitForCapacity}. */
+/** Tests the wait for capacity, by default and with {@link RaftClientBuilder#waitForCapacity}. */
 class RaftClientCapacityTest extends RaftClientTestBase {
+  private static final Refusal FULL = new Refusal.Overloaded("maxInFlightBytes", 100, 90);
+
   private final RaftClient<String, String> waiting =
       builder().maxInFlight(2).waitForCapacity(true).open();
 
@@ -114,6 +117,73 @@ class RaftClientCapacityTest extends RaftClientTestBase {
     outcomes.add(hasty.query("a"));
 
     assertThat(refusal(hasty.query("b")).toString()).contains("TimedOut", "maxInFlight");
+  }
+
+  @Test
+  void blockingCallsWaitInOrderByDefault() throws Exception {
+    ScriptedConnection connection = fillByteLimit();
+    FutureTask<Outcome<String>> large = startBlockingQuery("x".repeat(50));
+    FutureTask<Outcome<String>> small = startBlockingQuery("y");
+    assertThat(refusal(client.query("z"))).as("a future that would overtake").isEqualTo(FULL);
+
+    connection.done(connection.received().get(0), 9, "");
+    connection.done(connection.received().get(2), 9, "large");
+    connection.done(connection.received().get(3), 9, "small");
+
+    assertThat(large.get().orElseThrow()).isEqualTo("large");
+    assertThat(small.get().orElseThrow()).isEqualTo("small");
+  }
+
+  @Test
+  void blockingCallIsRefusedAfterATenthOfItsTimeout() throws Exception {
+    fillByteLimit();
+    time.advance(Duration.ofMillis(123));
+    FutureTask<Outcome<String>> large = startBlockingQuery("x".repeat(50));
+    time.advance(TIMEOUT.dividedBy(10).minusNanos(1));
+    assertThat(refusal(client.query("z"))).as("while the call waits").isEqualTo(FULL);
+
+    time.advance(Duration.ofNanos(1));
+
+    assertThat(large.get()).isEqualTo(new Outcome.NotCommitted<>(FULL, null));
+    assertThat(client.query("z")).isNotDone();
+  }
+
+  @Test
+  void interruptOfABlockingCallThrowsAndWithdrawsIt() {
+    ScriptedConnection connection = fillByteLimit();
+
+    Thread.currentThread().interrupt();
+    assertThatThrownBy(() -> client.queryAndWait("x".repeat(50)))
+        .isInstanceOf(InterruptedException.class);
+
+    connection.done(connection.lastRequest(), 9, "");
+    assertThat(client.stats().inFlight()).isEqualTo(1);
+  }
+
+  @Test
+  void closeRefusesABlockingCallThatWaits() throws Exception {
+    fillByteLimit();
+    FutureTask<Outcome<String>> large = startBlockingQuery("x".repeat(50));
+
+    client.close();
+
+    assertThat(((Outcome.NotCommitted<String>) large.get()).refusal())
+        .isInstanceOf(Refusal.Closed.class);
+  }
+
+  /** Takes 90 of the default client's 100 bytes. */
+  private ScriptedConnection fillByteLimit() {
+    outcomes.add(client.query("a".repeat(45)));
+    outcomes.add(client.query("b".repeat(45)));
+    return nodes.last().open();
+  }
+
+  private FutureTask<Outcome<String>> startBlockingQuery(String query) {
+    FutureTask<Outcome<String>> call = new FutureTask<>(() -> client.queryAndWait(query));
+    Thread caller = Thread.startVirtualThread(call);
+    await().until(() -> caller.getState() == Thread.State.WAITING || call.isDone());
+    assertThat(call).isNotDone();
+    return call;
   }
 
   private ScriptedConnection queryFiveTimesFromACallback() {

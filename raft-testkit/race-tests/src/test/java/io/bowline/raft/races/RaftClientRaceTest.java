@@ -2,11 +2,13 @@ package io.bowline.raft.races;
 
 import static io.bowline.raft.races.Races.awaitWithoutTimers;
 import static io.bowline.raft.races.Races.concurrently;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.bowline.raft.client.ClientEnvironment;
 import io.bowline.raft.client.ClientTransport;
 import io.bowline.raft.client.RaftClient;
+import io.bowline.raft.client.RaftClientBuilder;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
@@ -77,7 +79,7 @@ class RaftClientRaceTest {
     public void close() {}
   }
 
-  private static RaftClient<String, String> open() {
+  private static RaftClientBuilder<String, String> builder() {
     return RaftClient.builder()
         .group(GroupId.of("races"))
         .commands(Codec.utf8())
@@ -85,8 +87,7 @@ class RaftClientRaceTest {
         .addresses(List.of("n1:1"))
         .standby(false)
         .transport(new ServerTransport())
-        .environment(new TimerlessClientEnvironment())
-        .open();
+        .environment(new TimerlessClientEnvironment());
   }
 
   private static void assertSucceeds(CompletableFuture<Outcome<String>> call) {
@@ -95,7 +96,7 @@ class RaftClientRaceTest {
 
   @FrayTest(resetClassLoaderPerIteration = false, iterations = 300)
   void replyThatArrivesDuringACallbackIsDelivered() throws Exception {
-    RaftClient<String, String> client = open();
+    RaftClient<String, String> client = builder().open();
 
     concurrently(
         () -> assertSucceeds(client.query("a").thenCompose(first -> client.query("b"))),
@@ -103,8 +104,16 @@ class RaftClientRaceTest {
   }
 
   @FrayTest(resetClassLoaderPerIteration = false, iterations = 100)
+  void blockingCallThatWaitsForCapacityIsAdmitted() throws Exception {
+    RaftClient<String, String> client = builder().maxInFlight(1).open();
+    Runnable call = () -> assertDoesNotThrow(() -> client.queryAndWait("a").orElseThrow());
+
+    concurrently(call, call);
+  }
+
+  @FrayTest(resetClassLoaderPerIteration = false, iterations = 100)
   void callThatRacesWithCloseIsCompleted() throws Exception {
-    RaftClient<String, String> client = open();
+    RaftClient<String, String> client = builder().open();
 
     concurrently(() -> awaitWithoutTimers(client.query("a")), client::close);
   }

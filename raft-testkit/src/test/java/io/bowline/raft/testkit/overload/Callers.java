@@ -3,7 +3,9 @@ package io.bowline.raft.testkit.overload;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.testkit.engine.Prng;
 import java.time.Duration;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
 
 /** Callers that arrive at random, whether or not the earlier ones have been served. */
@@ -49,6 +51,31 @@ final class Callers {
           attempt(call, period, tries);
           keepCalling(call);
         });
+  }
+
+  /**
+   * Like {@link #keepCalling}, with a virtual thread for each call. The simulation stands still
+   * until that thread blocks, and then checks on it periodically.
+   */
+  void keepBlocking(Callable<Outcome<Integer>> call) {
+    keepCalling(() -> {
+      FutureTask<Outcome<Integer>> task = new FutureTask<>(call);
+      CompletableFuture<Outcome<Integer>> outcome = new CompletableFuture<>();
+      poll(Thread.startVirtualThread(task), () -> outcome.complete(task.resultNow()));
+      return outcome;
+    });
+  }
+
+  @SuppressWarnings("ThreadPriorityCheck") // A thread does not signal that it has blocked.
+  private void poll(Thread caller, Runnable onEnd) {
+    while (caller.isAlive() && caller.getState() != Thread.State.WAITING) {
+      Thread.yield();
+    }
+    if (caller.isAlive()) {
+      group.after(RESUBMIT_DELAY, () -> poll(caller, onEnd));
+    } else {
+      onEnd.run();
+    }
   }
 
   void setRate(double callsPerSecond) {

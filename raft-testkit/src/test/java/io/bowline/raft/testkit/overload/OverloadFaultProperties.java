@@ -30,6 +30,9 @@ class OverloadFaultProperties {
   /** A service has recovered if it serves 99% of the callers that arrive within this time. */
   private static final Duration PERIOD = Duration.ofSeconds(5);
 
+  /** Low enough that most faults make blocking callers wait for capacity. */
+  private static final int BLOCKING_MAX_IN_FLIGHT = 256;
+
   enum Fault {
     OUTAGE,
     CRASH,
@@ -45,7 +48,8 @@ class OverloadFaultProperties {
       int timeoutSeconds,
       int tries,
       int fsyncMillis,
-      int replyBytes) {}
+      int replyBytes,
+      boolean blocks) {}
 
   @Property(tries = 300, edgeCases = EdgeCasesMode.NONE, shrinking = ShrinkingMode.OFF)
   @AddLifecycleHook(PinnedSeed.class)
@@ -66,7 +70,8 @@ class OverloadFaultProperties {
             Arbitraries.of(2, 3, 10),
             Arbitraries.of(1, 3),
             Arbitraries.of(5, 30, 80),
-            Arbitraries.of(1, BusyGroup.LARGE_REPLY_BYTES))
+            Arbitraries.of(1, BusyGroup.LARGE_REPLY_BYTES),
+            Arbitraries.of(false, true))
         .as(Service::new);
   }
 
@@ -89,8 +94,13 @@ class OverloadFaultProperties {
     Duration timeout = Duration.ofSeconds(service.timeoutSeconds);
     Callers callers = new Callers(group, "callers", rate, service.tries);
     for (int i = 0; i < service.clients; i++) {
-      RaftClient<Integer, Integer> client = group.openClient(timeout);
-      callers.keepCalling(() -> client.submit(service.replyBytes));
+      if (service.blocks) {
+        var client = group.clientBuilder(timeout).maxInFlight(BLOCKING_MAX_IN_FLIGHT).open();
+        callers.keepBlocking(() -> client.submitAndWait(service.replyBytes));
+      } else {
+        RaftClient<Integer, Integer> client = group.openClient(timeout);
+        callers.keepCalling(() -> client.submit(service.replyBytes));
+      }
     }
     group.simulation.run(Duration.ofSeconds(2));
 
@@ -123,7 +133,7 @@ class OverloadFaultProperties {
       String chosen = System.getProperty("bowline.properties.seed");
       context.attributes().setSeed(chosen == null ? "2026" : chosen);
       if (chosen == null) {
-        context.attributes().setTries(12);
+        context.attributes().setTries(18);
       }
       return property.execute();
     }

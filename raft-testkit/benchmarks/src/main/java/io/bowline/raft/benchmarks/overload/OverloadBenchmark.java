@@ -8,6 +8,7 @@ import io.bowline.raft.benchmarks.cluster.Benchmark;
 import io.bowline.raft.benchmarks.cluster.CommandCounter;
 import io.bowline.raft.benchmarks.measure.MemoryStats;
 import io.bowline.raft.benchmarks.measure.Sleeper;
+import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.fixtures.Pacer;
@@ -63,6 +64,11 @@ public final class OverloadBenchmark extends Benchmark {
       description = "Calls per second that the slow component handles.")
   int capacity;
 
+  @Option(
+      names = "--blocking",
+      description = "Makes each call through a client, and blocks a virtual thread for it.")
+  boolean blocking;
+
   private volatile @Nullable Refusal lastRefusal;
   private long heapBytes;
   private final LongAdder committed = new LongAdder();
@@ -75,14 +81,22 @@ public final class OverloadBenchmark extends Benchmark {
     String address = "127.0.0.1:" + Ports.free(1).get(0);
     BacklogGauges waiting = new BacklogGauges();
     try (RaftHost host = host(address, waiting);
-        RaftNode<byte[], Long> node = node(host, address)) {
+        RaftNode<byte[], Long> node = node(host, address);
+        RaftClient<byte[], Long> client = node.openClient()) {
       while (!node.isLeader()) {
         LockSupport.parkNanos(TICK_NANOS);
       }
       System.out.printf(
           "%s does %,d calls/s of %,d B, %,d/s are offered; %s%n%s%n",
           slow, capacity, payloadBytes, 10L * capacity, config(), OverloadSample.HEADER);
-      List<OverloadSample> samples = load(node, waiting);
+      byte[] payload = new byte[payloadBytes];
+      Runnable call =
+          blocking
+              ? () -> Thread.startVirtualThread(() -> submitAndWait(client, payload))
+              : () -> {
+                var _ = node.propose(payload).thenAccept(this::onCompletion);
+              };
+      List<OverloadSample> samples = load(call, waiting);
       OverloadChart.save(directory, slow.name(), samples);
     }
     System.out.println("charts: " + directory.toAbsolutePath());
@@ -126,15 +140,10 @@ public final class OverloadBenchmark extends Benchmark {
   }
 
   /** Proposes at a fixed rate, without waiting for outcomes or retrying refused calls. */
-  private List<OverloadSample> load(RaftNode<byte[], Long> node, BacklogGauges waiting) {
-    byte[] payload = new byte[payloadBytes];
+  private List<OverloadSample> load(Runnable call, BacklogGauges waiting) {
     List<OverloadSample> samples = new ArrayList<>();
     long begun = System.nanoTime();
-    Runnable propose =
-        () -> {
-          var _ = node.propose(payload).thenAccept(this::onCompletion);
-        };
-    Pacer pacer = Pacer.repeating(Duration.ofNanos(TICK_NANOS), 10 * capacity, propose);
+    Pacer pacer = Pacer.repeating(Duration.ofNanos(TICK_NANOS), 10 * capacity, call);
     try (pacer) {
       for (int second = 1; second < minutes * 60; second++) {
         Sleeper.seconds(second - (System.nanoTime() - begun) / 1e9);
@@ -149,6 +158,14 @@ public final class OverloadBenchmark extends Benchmark {
       }
     }
     return samples;
+  }
+
+  private void submitAndWait(RaftClient<byte[], Long> client, byte[] payload) {
+    try {
+      onCompletion(client.submitAndWait(payload));
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
+    }
   }
 
   private void onCompletion(Outcome<Long> outcome) {
