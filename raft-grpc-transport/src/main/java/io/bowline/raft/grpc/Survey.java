@@ -176,8 +176,7 @@ public record Survey(List<Answer> answers) {
   /** Like {@link #of}, but queries only the given addresses. */
   public static Survey only(
       GrpcAdmin admin, Collection<String> addresses, String group, Duration timeout) {
-    ExecutorService threads = Executors.newCachedThreadPool();
-    try {
+    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       List<CompletableFuture<Answer>> asked =
           addresses.stream()
               .map(address ->
@@ -185,8 +184,6 @@ public record Survey(List<Answer> answers) {
                       () -> queryNode(admin, address, group, timeout), threads))
               .toList();
       return new Survey(asked.stream().map(CompletableFuture::join).toList());
-    } finally {
-      threads.shutdown();
     }
   }
 

@@ -42,16 +42,15 @@ final class StoreService {
     HttpServer http =
         HttpServer.create(new InetSocketAddress("127.0.0.1", Integer.parseInt(args[2])), 0);
     http.createContext("/", exchange -> serve(client, exchange));
-    http.setExecutor(Executors.newFixedThreadPool(16));
+    http.setExecutor(Executors.newVirtualThreadPerTaskExecutor());
     http.start();
     Runtime.getRuntime()
         .addShutdownHook(
-            new Thread(
-                () -> {
-                  http.stop(1);
-                  client.close();
-                  host.close();
-                }));
+            new Thread(() -> {
+              http.stop(1);
+              client.close();
+              host.close();
+            }));
   }
 
   static RaftHost.Builder host(int number, String address) {
@@ -85,12 +84,13 @@ final class StoreService {
       String key = exchange.getRequestURI().getPath().substring(1);
       String value = new String(exchange.getRequestBody().readNBytes(64 << 10), UTF_8);
       Outcome<String> outcome =
-          (exchange.getRequestMethod().equals("PUT")
-                  ? client.submit(key + "=" + value)
-                  : client.query(key))
-              .join();
+          exchange.getRequestMethod().equals("PUT")
+              ? client.submitAndWait(key + "=" + value)
+              : client.queryAndWait(key);
       int status = outcome.fold(reply -> 200, refusal -> 503, unknownReason -> 504);
       respond(exchange, status, outcome.orElse(outcome.toString()));
+    } catch (InterruptedException _) {
+      Thread.currentThread().interrupt();
     }
   }
 

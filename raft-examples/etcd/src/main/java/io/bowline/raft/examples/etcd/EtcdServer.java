@@ -19,10 +19,8 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 
 /** Maps etcd's RPCs to the service. gRPC answers all other methods with UNIMPLEMENTED. */
 final class EtcdServer {
@@ -36,20 +34,27 @@ final class EtcdServer {
 
   void start(RaftNode<?, ?> node, int port) throws IOException {
     var raft = node.openClient(); // It finds the leader, and never applies a retry twice.
-    forward(KVGrpc.getRangeMethod(), it -> raft.read(EtcdService.RANGE, it));
-    forward(KVGrpc.getPutMethod(), it -> raft.submit(EtcdService.PUT, it));
-    forward(KVGrpc.getDeleteRangeMethod(), it -> raft.submit(EtcdService.DELETE, it));
-    forward(KVGrpc.getTxnMethod(), it -> raft.submit(EtcdService.TXN, it));
-    forward(KVGrpc.getCompactMethod(), it -> raft.submit(EtcdService.COMPACT, it.getRevision()));
-    forward(LeaseGrpc.getLeaseGrantMethod(), it -> raft.submit(EtcdService.GRANT, ttlOf(it)));
-    forward(LeaseGrpc.getLeaseKeepAliveMethod(), it -> raft.submit(EtcdService.RENEW, it.getID()));
-    forward(LeaseGrpc.getLeaseRevokeMethod(), it -> raft.submit(EtcdService.REVOKE, it.getID()));
-    forward(LeaseGrpc.getLeaseTimeToLiveMethod(), it -> raft.read(EtcdService.TTL, it.getID()));
+    forward(KVGrpc.getRangeMethod(), it -> raft.readAndWait(EtcdService.RANGE, it));
+    forward(KVGrpc.getPutMethod(), it -> raft.submitAndWait(EtcdService.PUT, it));
+    forward(KVGrpc.getDeleteRangeMethod(), it -> raft.submitAndWait(EtcdService.DELETE, it));
+    forward(KVGrpc.getTxnMethod(), it -> raft.submitAndWait(EtcdService.TXN, it));
+    forward(
+        KVGrpc.getCompactMethod(), it -> raft.submitAndWait(EtcdService.COMPACT, it.getRevision()));
+    forward(
+        LeaseGrpc.getLeaseGrantMethod(), it -> raft.submitAndWait(EtcdService.GRANT, ttlOf(it)));
+    forward(
+        LeaseGrpc.getLeaseKeepAliveMethod(),
+        it -> raft.submitAndWait(EtcdService.RENEW, it.getID()));
+    forward(
+        LeaseGrpc.getLeaseRevokeMethod(), it -> raft.submitAndWait(EtcdService.REVOKE, it.getID()));
+    forward(
+        LeaseGrpc.getLeaseTimeToLiveMethod(), it -> raft.readAndWait(EtcdService.TTL, it.getID()));
     add(MaintenanceGrpc.getStatusMethod(), RequestStream.answering(it -> status(node)));
     add(WatchGrpc.getWatchMethod(), (call, headers) -> new WatchStream(call, node));
     NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
         .addServices(services.values().stream().map(service -> service.build()).toList())
-        .executor(Executors.newFixedThreadPool(128)) // A request blocks until it has a reply.
+        .executor(
+            Executors.newVirtualThreadPerTaskExecutor()) // A request blocks until it has a reply.
         .maxInboundMessageSize(MAX_MESSAGE_BYTES)
         .maxConcurrentCallsPerConnection(1024)
         .permitKeepAliveTime(5, TimeUnit.SECONDS)
@@ -76,8 +81,8 @@ final class EtcdServer {
   }
 
   private <Q, A> void forward(
-      MethodDescriptor<Q, A> method, Function<Q, CompletableFuture<Outcome<Status>>> raft) {
-    add(method, RequestStream.answering(it -> unwrap(method, raft.apply(it).join().orElseThrow())));
+      MethodDescriptor<Q, A> method, RequestStream.Handler<Q, Outcome<Status>> raft) {
+    add(method, RequestStream.answering(it -> unwrap(method, raft.apply(it).orElseThrow())));
   }
 
   private static <A> A unwrap(MethodDescriptor<?, A> method, Status reply) {

@@ -6,10 +6,14 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import java.util.function.Function;
 
 /** Handles a call's requests one at a time, and only while the client reads the responses. */
 abstract class RequestStream<Q, A> extends ServerCall.Listener<Q> {
+  /** Computes a response, and may block. */
+  interface Handler<Q, A> {
+    A apply(Q request) throws InterruptedException;
+  }
+
   final ServerCall<Q, A> call;
   private boolean requested;
   private boolean closed;
@@ -20,11 +24,11 @@ abstract class RequestStream<Q, A> extends ServerCall.Listener<Q> {
   }
 
   /** Sends one response for each request. */
-  static <Q, A> ServerCallHandler<Q, A> answering(Function<Q, A> handler) {
+  static <Q, A> ServerCallHandler<Q, A> answering(Handler<Q, A> handler) {
     return (serverCall, headers) ->
         new RequestStream<>(serverCall) {
           @Override
-          void handle(Q request) {
+          void handle(Q request) throws InterruptedException {
             call.sendMessage(handler.apply(request));
           }
 
@@ -35,7 +39,7 @@ abstract class RequestStream<Q, A> extends ServerCall.Listener<Q> {
         };
   }
 
-  abstract void handle(Q request);
+  abstract void handle(Q request) throws InterruptedException;
 
   @Override
   public void onReady() {
@@ -56,6 +60,9 @@ abstract class RequestStream<Q, A> extends ServerCall.Listener<Q> {
       close(e.getStatus());
     } catch (OutcomeException e) { // As in etcd, such a write may still be applied.
       close(Status.UNAVAILABLE.withDescription(e.getMessage()));
+    } catch (InterruptedException _) {
+      close(Status.UNAVAILABLE.withDescription("the server is stopping"));
+      Thread.currentThread().interrupt();
     }
   }
 

@@ -31,7 +31,7 @@ import java.util.concurrent.Executors;
 final class PlainService implements AutoCloseable {
   private static final GroupId GROUP = GroupId.of("main");
 
-  private final ExecutorService threads = Executors.newFixedThreadPool(32);
+  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
   private final RaftHost host;
   private final RaftClient<String, Long> client;
   private final HttpServer http;
@@ -61,10 +61,15 @@ final class PlainService implements AutoCloseable {
     }
     String guest = exchange.getRequestURI().getPath().substring("/visits/".length());
     boolean writes = exchange.getRequestMethod().equals("POST");
-    Outcome<Long> outcome =
-        (writes ? client.submit(guest) : client.query(guest, ReadMode.anyMember())).join();
-    int status = outcome.fold(count -> 200, refusal -> 503, unknown -> 504);
-    respond(exchange, status, status == 200 ? outcome.orElseThrow() : outcome);
+    try {
+      Outcome<Long> outcome =
+          writes ? client.submitAndWait(guest) : client.queryAndWait(guest, ReadMode.anyMember());
+      int status = outcome.fold(count -> 200, refusal -> 503, unknown -> 504);
+      respond(exchange, status, status == 200 ? outcome.orElseThrow() : outcome);
+    } catch (InterruptedException _) {
+      exchange.close();
+      Thread.currentThread().interrupt();
+    }
   }
 
   private static void respond(HttpExchange exchange, int status, Object text) throws IOException {

@@ -38,7 +38,7 @@ public final class Follower implements AutoCloseable {
   private final Supplier<Survey> surveys;
   private final Consumer<AdminEvent> events;
   private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
-  private final ExecutorService readers = Executors.newCachedThreadPool();
+  private final ExecutorService readers = Executors.newVirtualThreadPerTaskExecutor();
 
   /** Open event streams. Accessed only by the polling thread. */
   private final Map<StreamKey, Future<?>> streams = new HashMap<>();
