@@ -41,7 +41,7 @@ final class ChildMain {
       serve(
           adapter,
           server instanceof CounterServer counter
-              ? handler(counter)
+              ? handler(counter, new Connections(adapter, endpoints))
               : command -> restoreLeader(server, command));
     } else {
       Client client = adapter.connect(endpoints);
@@ -51,8 +51,8 @@ final class ChildMain {
     System.exit(0);
   }
 
-  private static Function<Report, String> handler(CounterServer server) {
-    LoadDriver threads = new LoadDriver(server.localClient(), null);
+  private static Function<Report, String> handler(CounterServer server, Connections connections) {
+    LoadDriver threads = new LoadDriver(server.localClient(), connections);
     return command ->
         command.text("do").equals("run")
             ? threads.handle(command)

@@ -19,13 +19,14 @@ final class Connections {
     this.endpoints = endpoints;
   }
 
-  /** Returns one client for each outstanding call of the workload. */
-  List<Client> open(Workload workload) throws Exception {
-    if (clients.size() < workload.outstanding) {
+  /** Returns clients that have each made one write of this size, or one read if it is 0. */
+  List<Client> open(int count, int bytes) throws Exception {
+    if (clients.size() < count) {
       // Connect one at a time, because a cold server cannot answer all handshakes in time.
-      while (clients.size() < workload.outstanding) {
+      while (clients.size() < count) {
         Client client = adapter.connect(endpoints);
-        (workload.bytes == 0 ? client.read() : client.writes(workload.bytes).get()).join();
+        client.applied(); // Finds the leader.
+        (bytes == 0 ? client.read() : client.writes(bytes).get()).join();
         clients.add(client);
       }
       long open = SystemStats.connectionsTo(endpoints.addresses());
@@ -33,6 +34,6 @@ final class Connections {
         throw new IOException(clients.size() + " clients have only " + open + " connections");
       }
     }
-    return clients.subList(0, workload.outstanding);
+    return clients.subList(0, count);
   }
 }

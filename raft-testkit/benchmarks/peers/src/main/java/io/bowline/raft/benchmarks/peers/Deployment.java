@@ -194,9 +194,14 @@ final class Deployment implements AutoCloseable {
   }
 
   private Report run(Workload workload, double seconds, long perSecond) throws IOException {
+    int caller =
+        switch (workload.shape) {
+          case ONE_CLIENT, CONNECTIONS -> Endpoints.SERVERS;
+          case THREADS, VIRTUAL_THREADS -> leader();
+          case FOLLOWER_THREADS -> (leader() + 1) % Endpoints.SERVERS;
+        };
     return ask(
-        workload.shape == Workload.Shape.THREADS ? leader() : Endpoints.SERVERS,
-        "do=run workload=" + workload + " seconds=" + seconds + " rate=" + perSecond);
+        caller, "do=run workload=" + workload + " seconds=" + seconds + " rate=" + perSecond);
   }
 
   /** Runs for whole periods, so that every window has the same share of stalls. */

@@ -1,7 +1,5 @@
 package io.bowline.raft.benchmarks.peers;
 
-import static java.util.Objects.requireNonNull;
-
 import io.bowline.raft.benchmarks.load.ClosedLoop;
 import io.bowline.raft.benchmarks.measure.Sleeper;
 import io.bowline.raft.benchmarks.peers.Workload.Shape;
@@ -27,10 +25,9 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Generates the load in a system's client process, or in its leader's. After every load it checks
+ * Generates the load in a system's client process, or in a server's. After every load it checks
  * that the replicated state counts each acknowledged write, that each read of a counter returned
  * the current count, and that the watchers received each change once.
  */
@@ -56,16 +53,10 @@ final class LoadDriver {
   private static final Executor THREADS =
       Executors.newFixedThreadPool(
           Workload.THREADS_WRITE.outstanding,
-          task -> {
-            Thread thread = new Thread(task, "caller");
-            thread.setDaemon(true);
-            return thread;
-          });
+          Thread.ofPlatform().daemon().name("caller").factory());
 
   private final Client client;
-
-  /** Null in a server's process. */
-  private final @Nullable Connections connections;
+  private final Connections connections;
 
   private final LongAdder wrongReads = new LongAdder();
   private final LongAdder acknowledged = new LongAdder();
@@ -76,7 +67,7 @@ final class LoadDriver {
 
   private final LongAdder mixedWritesAcknowledged = new LongAdder();
 
-  LoadDriver(Client client, @Nullable Connections connections) {
+  LoadDriver(Client client, Connections connections) {
     this.client = client;
     this.connections = connections;
   }
@@ -129,9 +120,11 @@ final class LoadDriver {
     mixedWritesStarted.reset();
     mixedWritesAcknowledged.reset();
     List<Client> clients =
-        workload.shape == Shape.CONNECTIONS
-            ? requireNonNull(connections).open(workload)
-            : List.of(client);
+        switch (workload.shape) {
+          case CONNECTIONS -> connections.open(workload.outstanding, workload.bytes);
+          case FOLLOWER_THREADS -> connections.open(1, workload.bytes);
+          case ONE_CLIENT, THREADS, VIRTUAL_THREADS -> List.of(client);
+        };
     if (workload.readsCounter()) {
       // Raise the count, so that an earlier count is a wrong answer.
       client.writes(Workload.SMALL_1.bytes).get().exceptionally(failure -> FAILURE).join();
@@ -148,7 +141,11 @@ final class LoadDriver {
       if (workload.isPaced()) {
         result = measurePaced(calls.get(0), (int) command.number("rate"), seconds);
       } else if (workload.shape == Shape.THREADS) {
-        result = measureThreads(calls.get(0), workload.outstanding, seconds);
+        result = measureThreads(THREADS, calls.get(0), workload.outstanding, seconds);
+      } else if (workload.shape == Shape.VIRTUAL_THREADS
+          || workload.shape == Shape.FOLLOWER_THREADS) {
+        result =
+            measureThreads(Thread::startVirtualThread, calls.get(0), workload.outstanding, seconds);
       } else {
         // Each client has its own loop. A callback must not call another client, because Ratis's
         // clients run callbacks under a lock, and would deadlock.
@@ -222,13 +219,13 @@ final class LoadDriver {
   }
 
   private String measureThreads(
-      Supplier<CompletableFuture<Outcome<Long>>> call, int count, double seconds)
+      Executor threads, Supplier<CompletableFuture<Outcome<Long>>> call, int count, double seconds)
       throws IOException {
     Recorder latencies = new Recorder(3);
     AtomicBoolean running = new AtomicBoolean(true);
     CountDownLatch stopped = new CountDownLatch(count);
     for (int i = 0; i < count; i++) {
-      THREADS.execute(() -> {
+      threads.execute(() -> {
         while (running.get()) {
           callAndWait(call, latencies);
         }

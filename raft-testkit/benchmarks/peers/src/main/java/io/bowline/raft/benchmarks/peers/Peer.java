@@ -7,6 +7,7 @@ import io.bowline.raft.benchmarks.peers.adapter.BowlineCounter;
 import io.bowline.raft.benchmarks.peers.adapter.BowlineStore;
 import io.bowline.raft.benchmarks.peers.adapter.Certificates;
 import io.bowline.raft.benchmarks.peers.adapter.EtcdStore;
+import io.bowline.raft.benchmarks.peers.adapter.GrpcCounter;
 import io.bowline.raft.benchmarks.peers.adapter.JRaftCounter;
 import io.bowline.raft.benchmarks.peers.adapter.KeySpace;
 import io.bowline.raft.benchmarks.peers.adapter.PlainReplication;
@@ -23,6 +24,7 @@ enum Peer {
   TLS("Bowline with TLS", Kind.COUNTER),
   GROUPS("Bowline, 64 groups", Kind.COUNTER),
   PLAIN("gRPC without Raft", Kind.COUNTER),
+  GRPC("gRPC that only counts", Kind.COUNTER),
   RATIS_EAGER("Apache Ratis, 0 ms between appends", Kind.COUNTER),
   RATIS("Apache Ratis, 1 ms between appends", Kind.COUNTER),
   RATIS_BATCHED("Apache Ratis, 10 ms between appends, tuned", Kind.COUNTER),
@@ -90,6 +92,9 @@ enum Peer {
   }
 
   private Set<Workload> counterWorkloads() {
+    if (this == GRPC) {
+      return EnumSet.range(Workload.CONNECTIONS_WRITE, Workload.CONNECTIONS_READ);
+    }
     Set<Workload> all =
         EnumSet.range(this == GROUPS ? Workload.SMALL_1024 : Workload.SMALL_1, Workload.LARGE_1024);
     if (this != BOWLINE) {
@@ -111,6 +116,7 @@ enum Peer {
       case TLS -> new BowlineCounter(1, certificates);
       case GROUPS -> new BowlineCounter(64, null);
       case PLAIN -> new PlainReplication();
+      case GRPC -> new GrpcCounter();
       case RATIS_EAGER -> new RatisCounter(Duration.ZERO, false);
       case RATIS -> new RatisCounter(Duration.ofMillis(1), false); // Its default.
       case RATIS_BATCHED -> new RatisCounter(Duration.ofMillis(10), true);

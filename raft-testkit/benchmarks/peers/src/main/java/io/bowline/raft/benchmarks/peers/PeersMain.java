@@ -38,9 +38,9 @@ final class PeersMain extends Benchmark {
       names = "--systems",
       split = ",",
       defaultValue =
-          "BOWLINE,GROUPS,PLAIN,RATIS_EAGER,RATIS,RATIS_BATCHED,JRAFT,AERON,METADATA,ETCD,BANK,ETCD_TLS",
+          "BOWLINE,GROUPS,PLAIN,GRPC,RATIS_EAGER,RATIS,RATIS_BATCHED,JRAFT,AERON,METADATA,ETCD,BANK,ETCD_TLS",
       description =
-          "The systems to measure. PLAIN is replication without Raft, and BANK is the README's service. TLS, BASELINE and BANK_BASELINE are optional.")
+          "The systems to measure. PLAIN is replication without Raft, GRPC is one server that only counts, and BANK is the README's service. TLS, BASELINE and BANK_BASELINE are optional.")
   private Set<Peer> systems = Set.of();
 
   @Option(

@@ -96,8 +96,13 @@ final class Results {
     }
     printRateTarget(Peer.BOWLINE, Peer.PLAIN, Workload.SMALL_1, 0.85);
     for (Workload workload : EnumSet.range(Workload.CONNECTIONS_WRITE, Workload.THREADS_READ)) {
-      printRateTarget(
-          Peer.BOWLINE, Peer.JRAFT, workload, workload.shape == Workload.Shape.THREADS ? 1.2 : 1);
+      double target =
+          switch (workload) {
+            case VIRTUAL_WRITE, FOLLOWER_WRITE -> 2;
+            case VIRTUAL_MIXED, CONNECTIONS_WRITE -> 1.8;
+            default -> 1.2;
+          };
+      printRateTarget(Peer.BOWLINE, Peer.JRAFT, workload, target);
     }
     printWorstCell();
     printRateTarget(Peer.GROUPS, Peer.BOWLINE, Workload.SMALL_1024, 0.35);

@@ -13,7 +13,15 @@ enum Workload {
   SMALL_1024("32 B x 1,024", 32, 1_024),
   LARGE_1024("1 KiB x 1,024", 1_024, 1_024),
   CONNECTIONS_WRITE("writes, 64 connections", 32, 64, Shape.CONNECTIONS),
+  MANY_CONNECTIONS_WRITE("writes, 256 connections", 32, 256, Shape.CONNECTIONS),
   CONNECTIONS_READ("reads, 64 connections", 0, 64, Shape.CONNECTIONS),
+  VIRTUAL_WRITE("writes, 200 virtual threads on the leader", 32, 200, Shape.VIRTUAL_THREADS),
+  FOLLOWER_WRITE("writes, 200 virtual threads on a follower", 32, 200, Shape.FOLLOWER_THREADS),
+  VIRTUAL_MIXED(
+      "nine reads to each write, 200 virtual threads on the leader",
+      32,
+      200,
+      Shape.VIRTUAL_THREADS),
   THREADS_WRITE("writes, 200 threads on the leader", 32, 200, Shape.THREADS),
   THREADS_MIXED("nine reads to each write, 64 threads on the leader", 32, 64, Shape.THREADS),
   THREADS_READ("reads, 64 threads on the leader", 0, 64, Shape.THREADS),
@@ -34,8 +42,12 @@ enum Workload {
     ONE_CLIENT,
     /** Each outstanding call has a client with its own connection. */
     CONNECTIONS,
-    /** Each outstanding call blocks a thread in the leader's process. */
-    THREADS
+    /** Each outstanding call blocks a platform thread in the leader's process. */
+    THREADS,
+    /** Each outstanding call blocks a virtual thread in the leader's process. */
+    VIRTUAL_THREADS,
+    /** Each outstanding call blocks a virtual thread in a follower's process, on one client. */
+    FOLLOWER_THREADS
   }
 
   final String title;
@@ -60,7 +72,10 @@ enum Workload {
   }
 
   boolean readsCounter() {
-    return this == CONNECTIONS_READ || this == THREADS_READ || this == THREADS_MIXED;
+    return switch (this) {
+      case CONNECTIONS_READ, VIRTUAL_MIXED, THREADS_MIXED, THREADS_READ -> true;
+      default -> false;
+    };
   }
 
   boolean isPaced() {

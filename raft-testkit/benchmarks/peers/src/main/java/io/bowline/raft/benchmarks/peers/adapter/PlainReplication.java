@@ -1,21 +1,8 @@
 package io.bowline.raft.benchmarks.peers.adapter;
 
-import io.bowline.raft.model.Outcome;
-import io.grpc.CallOptions;
-import io.grpc.ManagedChannel;
-import io.grpc.MethodDescriptor;
-import io.grpc.Server;
-import io.grpc.ServerServiceDefinition;
-import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
-import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
-import io.grpc.stub.ClientCalls;
-import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -24,17 +11,10 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Queue;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.LongConsumer;
-import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -53,84 +33,24 @@ public final class PlainReplication implements Adapter {
   /** The queues never fill, because the client limits its outstanding writes. */
   private static final int MAX_QUEUED = 1 << 16;
 
-  private static final MethodDescriptor<byte[], byte[]> STREAM =
-      MethodDescriptor.newBuilder(new Bytes(), new Bytes())
-          .setType(MethodDescriptor.MethodType.BIDI_STREAMING)
-          .setFullMethodName("peers.Plain/Stream")
-          .build();
-
   @Override
   public AutoCloseable startServer(int number, Path directory, Endpoints endpoints)
       throws IOException {
     Log log = new Log(Files.createDirectories(directory).resolve("log"));
     Function<StreamObserver<byte[]>, Consumer<byte[]>> role =
         number == 0 ? new Leader(log, endpoints)::accept : replies -> follow(log, replies);
-    Server server =
-        NettyServerBuilder.forAddress(endpoints.socket(number))
-            .directExecutor()
-            .addService(
-                ServerServiceDefinition.builder("peers.Plain")
-                    .addMethod(
-                        STREAM,
-                        ServerCalls.asyncBidiStreamingCall(
-                            replies -> new Receiver<>(role.apply(replies), failure -> {})))
-                    .build())
-            .build()
-            .start();
-    return server::shutdownNow;
+    return PlainGrpc.serve(endpoints.socket(number), role);
   }
 
   @Override
   public Client connect(Endpoints endpoints) {
-    Queue<CompletableFuture<Outcome<Long>>> waiting = new ConcurrentLinkedQueue<>();
-    AtomicLong committed = new AtomicLong();
-    StreamObserver<byte[]> leader =
-        open(
-            endpoints.socket(0),
-            index -> {
-              committed.set(index);
-              waiting.remove().complete(Client.SUCCESS);
-            });
-    return new Client() {
-      @Override
-      public Supplier<CompletableFuture<Outcome<Long>>> writes(int bytes) {
-        byte[] payload = Client.payload(bytes);
-        return () -> send(payload);
-      }
-
-      private synchronized CompletableFuture<Outcome<Long>> send(byte[] request) {
-        CompletableFuture<Outcome<Long>> result = new CompletableFuture<>();
-        waiting.add(result);
-        leader.onNext(request);
-        return result;
-      }
-
-      @Override
-      public long applied() throws Exception {
-        send(new byte[0]).get(1, TimeUnit.MINUTES);
-        return committed.get();
-      }
-    };
-  }
-
-  private static StreamObserver<byte[]> open(InetSocketAddress server, LongConsumer replies) {
-    ManagedChannel channel =
-        NettyChannelBuilder.forAddress(server).usePlaintext().directExecutor().build();
-    return ClientCalls.asyncBidiStreamingCall(
-        channel.newCall(STREAM, CallOptions.DEFAULT.withWaitForReady()),
-        new Receiver<>(
-            reply -> replies.accept(ByteBuffer.wrap(reply).getLong()),
-            failure -> System.err.println("the stream to " + server + " ended: " + failure)));
-  }
-
-  private static byte[] encode(long index) {
-    return ByteBuffer.allocate(Long.BYTES).putLong(index).array();
+    return PlainGrpc.connect(endpoints.socket(0));
   }
 
   private static Consumer<byte[]> follow(Log log, StreamObserver<byte[]> replies) {
     return startBatching(batches -> {
       log.appendAndSync(batches);
-      replies.onNext(encode(ByteBuffer.wrap(batches.get(batches.size() - 1)).getLong()));
+      replies.onNext(PlainGrpc.encode(ByteBuffer.wrap(batches.get(batches.size() - 1)).getLong()));
     });
   }
 
@@ -168,7 +88,7 @@ public final class PlainReplication implements Adapter {
     Leader(Log log, Endpoints endpoints) {
       this.log = log;
       for (int number : List.of(1, 2)) {
-        followers.add(open(endpoints.socket(number), index -> onDurable(number, index)));
+        followers.add(PlainGrpc.open(endpoints.socket(number), index -> onDurable(number, index)));
       }
     }
 
@@ -214,7 +134,7 @@ public final class PlainReplication implements Adapter {
     }
 
     private synchronized void sendCommitted() {
-      Objects.requireNonNull(client).onNext(encode(committed));
+      Objects.requireNonNull(client).onNext(PlainGrpc.encode(committed));
     }
   }
 
@@ -239,24 +159,6 @@ public final class PlainReplication implements Adapter {
           }
         }
         file.force(false);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    }
-  }
-
-  private static final class Bytes implements MethodDescriptor.Marshaller<byte[]> {
-    @Override
-    public InputStream stream(byte[] message) {
-      return new ByteArrayInputStream(message);
-    }
-
-    @Override
-    public byte[] parse(InputStream message) {
-      try {
-        byte[] bytes = new byte[message.available()]; // gRPC passes whole messages.
-        message.readNBytes(bytes, 0, bytes.length);
-        return bytes;
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
