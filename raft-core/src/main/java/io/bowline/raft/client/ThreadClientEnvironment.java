@@ -17,6 +17,7 @@ final class ThreadClientEnvironment implements ClientEnvironment {
       Math.max(2, Math.min(8, Runtime.getRuntime().availableProcessors()));
   private static final long IDLE_SECONDS = 10;
   private static final long STUCK_MILLIS = 20;
+  private static final long MAX_SLACK_NANOS = 1 << 23;
 
   private final ScheduledThreadPoolExecutor timers;
   private final GrowingPool internal;
@@ -40,9 +41,13 @@ final class ThreadClientEnvironment implements ClientEnvironment {
 
   @Override
   public Runnable schedule(long deadlineNanos, Runnable task) {
+    long delay = deadlineNanos - nanoTime();
+    // Round the deadline up by at most an eighth of the delay, so that the timers of many clients
+    // fire together, and wake the threads once.
+    long grid = Long.highestOneBit(Math.clamp(delay / 8, 1, MAX_SLACK_NANOS));
+    long slack = Math.floorMod(-deadlineNanos, grid);
     ScheduledFuture<?> timer =
-        timers.schedule(
-            () -> internal.execute(task), deadlineNanos - nanoTime(), TimeUnit.NANOSECONDS);
+        timers.schedule(() -> internal.execute(task), delay + slack, TimeUnit.NANOSECONDS);
     return () -> timer.cancel(false);
   }
 
