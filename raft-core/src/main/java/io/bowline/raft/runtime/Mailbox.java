@@ -75,8 +75,6 @@ public final class Mailbox implements LogWriter.Listener {
   /** A task to run on the Raft stage. */
   record Task(Runnable task) implements Item {}
 
-  private static final int FULL_BATCH_REQUESTS = 64;
-
   private final ConcurrentLinkedQueue<Item> items = new ConcurrentLinkedQueue<>();
   private final AtomicInteger callerItems = new AtomicInteger();
   private final AtomicInteger messages = new AtomicInteger();
@@ -296,11 +294,15 @@ public final class Mailbox implements LogWriter.Listener {
   }
 
   /**
-   * Whether the queued requests may wait for more: they are too few for a full batch, and so far
-   * from the limit that waiting causes no refusal.
+   * Whether the queued requests may wait for more: they are fewer than wanted, and so far from the
+   * limit that waiting causes no refusal.
    */
-  boolean hasFewRequests() {
-    return callerItems.get() < Math.min(FULL_BATCH_REQUESTS, config.maxMailboxItems() / 4);
+  boolean hasFewerRequestsThan(int wanted) {
+    return callerItems.get() < Math.min(wanted, config.maxMailboxItems() / 4);
+  }
+
+  int outstandingRequests() {
+    return admission.outstandingRequests();
   }
 
   boolean isEmpty() {

@@ -8,6 +8,7 @@ import io.bowline.raft.runtime.exec.Actor;
 import io.bowline.raft.runtime.exec.DeadlineTimer;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.request.AdminRequests;
+import io.bowline.raft.runtime.request.BatchLinger;
 import io.bowline.raft.runtime.request.CompletionBatch;
 import io.bowline.raft.runtime.request.ProposalTracker;
 import io.bowline.raft.runtime.request.ReadTracker;
@@ -35,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 final class NodeLoop extends Actor {
   private static final int MAX_ITEMS_PER_ITERATION = 1024;
   private static final long MAX_BYTES_PER_ITERATION = 4 << 20;
+  private static final int FULL_BATCH_REQUESTS = 64;
 
   private final NodeEnvironment environment;
   private final CoreStatus statusBeforeBootstrap;
@@ -44,6 +46,7 @@ final class NodeLoop extends Actor {
   private final AdminRequests adminRequests;
   private final CompletionBatch outcomes;
   private final DeadlineTimer deadlines;
+  private final BatchLinger linger;
   private final HealthMonitor health;
   private final FollowerApplyBatcher applyBatcher;
   private final NodeLifecycle lifecycle;
@@ -87,6 +90,7 @@ final class NodeLoop extends Actor {
     this.adminRequests = adminRequests;
     this.outcomes = outcomes;
     this.deadlines = deadlines;
+    this.linger = new BatchLinger(new DeadlineTimer(environment, mailbox::execute, () -> {}));
     this.health = health;
     this.applyBatcher = applyBatcher;
     this.lifecycle = lifecycle;
@@ -133,9 +137,18 @@ final class NodeLoop extends Actor {
    * the calling thread first reads those that are ready, so that their requests form one batch.
    */
   void wakeInlineAfterReads() {
-    if (!mailbox.hasFewRequests() || !DeferredWakeups.tryDeferPastReads(wakeInline)) {
+    if (!mailbox.hasFewerRequestsThan(FULL_BATCH_REQUESTS)
+        || !DeferredWakeups.tryDeferPastReads(wakeInline)) {
       wakeInline();
     }
+  }
+
+  /**
+   * Whether the loop waits for more calls than are queued, so that waking it would be useless. Call
+   * it after queueing: a loop that stops waiting then finds the call. Thread-safe.
+   */
+  boolean awaitsMoreCalls() {
+    return mailbox.hasFewerRequestsThan(linger.missingCalls());
   }
 
   CoreStatus status() {
@@ -177,8 +190,10 @@ final class NodeLoop extends Actor {
     if (shutdown != null) {
       return; // the shutdown refuses the requests collected so far
     }
-    submitProposals();
-    submitReads();
+    if (stoppedBecause != null || !shouldLinger()) {
+      submitProposals();
+      submitReads();
+    }
     if (core != null && stoppedBecause == null) {
       Input loadChange = health.checkStateMachineLoad(now);
       if (loadChange != null) {
@@ -266,6 +281,15 @@ final class NodeLoop extends Actor {
       step(new Input.WriteFailed(failed.write()));
       haltAfterFailedWrite(failed.cause());
     }
+  }
+
+  private boolean shouldLinger() {
+    long maxNanos = Math.max(proposals.maxLingerNanos(now), reads.maxLingerNanos(now));
+    return linger.shouldWait(
+        proposals.unsubmitted() + reads.unsubmitted(),
+        mailbox.outstandingRequests(),
+        reads.mayLinger() ? maxNanos : 0,
+        now);
   }
 
   private void submitProposals() {
@@ -401,6 +425,7 @@ final class NodeLoop extends Actor {
       core.runner().stop();
     }
     deadlines.cancel();
+    linger.stop();
     proposals.stop(refusal, unknownOutcome);
     reads.stop(refusal);
     outcomes.deliver(callbacks);

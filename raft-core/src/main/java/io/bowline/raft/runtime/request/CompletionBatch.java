@@ -162,11 +162,11 @@ public final class CompletionBatch {
   }
 
   /**
-   * Marks a buffer for flushing. Consecutive requests usually share a buffer, so the last one is
-   * checked first.
+   * Marks a buffer for flushing. It may be listed twice, because a second flush finds it empty, and
+   * costs less than a search among hundreds of connections.
    */
   private void markForFlush(ReplyBuffer replies) {
-    if (replies != lastBuffer && !buffersToFlush.contains(replies)) {
+    if (replies != lastBuffer) {
       buffersToFlush.add(replies);
     }
     lastBuffer = replies;

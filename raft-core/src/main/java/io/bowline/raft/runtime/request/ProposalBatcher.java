@@ -12,8 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * flight.
  *
  * <p>Many callers of a single group can also cause more small rounds than the CPUs can handle. The
- * usual round then takes several times as long as the fastest recent one, and the leader spaces its
- * rounds by the excess. Distance slows all rounds alike, so it causes no spacing.
+ * leader then spaces its rounds by the time that they spend in queues.
  *
  * <p>Owned by the Raft stage. Only the count of replicating groups is shared.
  */
@@ -26,51 +25,24 @@ public final class ProposalBatcher {
 
   static final long FULL_BATCH_BYTES = 64 << 10;
 
-  /** If even the fastest round takes longer, the cause is distance, which batching cannot cure. */
-  static final long MAX_FASTEST_ROUND_NANOS = 20_000_000;
-
   /**
    * Proposals do not wait for a round that is older than this. No timer is needed, because a leader
    * with uncommitted entries runs its loop for every heartbeat.
    */
   static final long MAX_ROUND_AGE_NANOS = 100_000_000;
 
-  /** Rounds count as queueing once they take this many times as long as the fastest recent one. */
-  private static final int QUEUEING_FACTOR = 2;
-
-  /** The fastest round is forgotten after one to two such periods, because distances change. */
-  private static final long FASTEST_ROUND_PERIOD_NANOS = 2_000_000_000L;
-
   /** A request with this many proposals shows that the callers batch by themselves. */
   private static final int LARGE_REQUEST_PROPOSALS = 8;
 
-  /** The number of rounds that the moving average and a large request affect. */
-  private static final int RECENT_ROUNDS = 8;
-
   private final AtomicInteger replicatingGroups;
+
+  /** Identifies a round by its batch's last index. */
+  private final RoundTimer rounds = new RoundTimer();
 
   /** The last index of the newest batch, or 0 once it has committed or the role has changed. */
   private long inFlightIndex;
 
   private long appendedNanos;
-
-  /**
-   * The last index of the batch whose round is being timed, or 0. Under pipelining this is not the
-   * newest batch, because that one is replaced before it commits.
-   */
-  private long timedIndex;
-
-  private long timedSinceNanos;
-  private boolean hasFastRound;
-
-  /** The moving average of the timed rounds, or 0 before the first. */
-  private long usualRoundNanos;
-
-  /** The fastest round of the current period and the one before it. */
-  private long fastestRoundNanos;
-
-  private long periodFastestNanos;
-  private long periodStartNanos;
 
   /** For how many more rounds a large request turns spacing off, which would only delay it. */
   private int unspacedRounds;
@@ -82,7 +54,7 @@ public final class ProposalBatcher {
 
   void onRequest(int proposals) {
     if (proposals >= LARGE_REQUEST_PROPOSALS) {
-      unspacedRounds = RECENT_ROUNDS;
+      unspacedRounds = RoundTimer.RECENT_ROUNDS;
     }
   }
 
@@ -92,43 +64,24 @@ public final class ProposalBatcher {
     }
     inFlightIndex = lastIndex;
     appendedNanos = now;
-    if (timedIndex == 0) {
-      timedIndex = lastIndex;
-      timedSinceNanos = now;
-    }
+    rounds.start(lastIndex, now);
   }
 
   /** Ends the rounds that the commit index covers. */
   void advance(long commitIndex, long now) {
-    if (timedIndex != 0 && commitIndex >= timedIndex) {
-      recordRound(now - timedSinceNanos, now);
-      timedIndex = 0;
+    if (rounds.timedRound() != 0 && commitIndex >= rounds.timedRound()) {
+      rounds.finish(now);
+      unspacedRounds = Math.max(0, unspacedRounds - 1);
     }
     if (commitIndex >= inFlightIndex) {
       endRound();
     }
   }
 
-  private void recordRound(long nanos, long now) {
-    hasFastRound |= nanos <= MAX_FASTEST_ROUND_NANOS;
-    unspacedRounds = Math.max(0, unspacedRounds - 1);
-    boolean isFirst = usualRoundNanos == 0;
-    if (isFirst || now - periodStartNanos >= FASTEST_ROUND_PERIOD_NANOS) {
-      fastestRoundNanos = isFirst ? nanos : periodFastestNanos;
-      periodFastestNanos = nanos;
-      periodStartNanos = now;
-    }
-    periodFastestNanos = Math.min(periodFastestNanos, nanos);
-    fastestRoundNanos = Math.min(fastestRoundNanos, nanos);
-    long usual = Math.max(usualRoundNanos, fastestRoundNanos);
-    // The cap keeps one stall from looking like a queue.
-    usualRoundNanos = usual + (Math.min(nanos, RECENT_ROUNDS * usual) - usual) / RECENT_ROUNDS;
-  }
-
   /** Returns whether waiting proposals of this number and total size should keep waiting. */
   boolean shouldHold(int proposals, long bytes, long now) {
     return inFlightIndex != 0
-        && hasFastRound
+        && rounds.hasFastRound()
         && proposals < FULL_BATCH_PROPOSALS
         && bytes < FULL_BATCH_BYTES
         && now - appendedNanos < MAX_ROUND_AGE_NANOS
@@ -136,16 +89,17 @@ public final class ProposalBatcher {
   }
 
   private boolean isTooSoon(long now) {
-    return unspacedRounds == 0
-        && now - appendedNanos < usualRoundNanos - QUEUEING_FACTOR * fastestRoundNanos;
+    return unspacedRounds == 0 && now - appendedNanos < rounds.queueingNanos();
+  }
+
+  long maxLingerNanos() {
+    return rounds.maxLingerNanos();
   }
 
   /** Forgets all rounds, when the node changes its role or stops. */
   void reset() {
     endRound();
-    timedIndex = 0;
-    hasFastRound = false;
-    usualRoundNanos = 0;
+    rounds.reset();
   }
 
   private void endRound() {

@@ -46,6 +46,9 @@ public final class ReadTracker {
   private final LongSupplier lastApplied;
   private final BooleanSupplier isHealing;
 
+  /** Times the confirmation of linearizable reads, and identifies a round by its request ID. */
+  private final RoundTimer rounds = new RoundTimer();
+
   /** The reads collected during the current event loop iteration, to be submitted together. */
   private final List<Query> collected = new ArrayList<>();
 
@@ -128,6 +131,33 @@ public final class ReadTracker {
     collected.addAll(queries);
   }
 
+  public int unsubmitted() {
+    return collected.size();
+  }
+
+  /** Ends the round that was confirmed, and returns how long the unsubmitted reads may wait. */
+  public long maxLingerNanos(long now) {
+    if (rounds.timedRound() != 0 && !unconfirmed.containsKey(rounds.timedRound())) {
+      rounds.finish(now);
+    }
+    return collected.isEmpty() ? 0 : rounds.maxLingerNanos();
+  }
+
+  /** Returns whether no unsubmitted read could be answered without a round. */
+  public boolean mayLinger() {
+    return needRound(collected);
+  }
+
+  /** Returns whether each of the reads waits for a round of heartbeats. */
+  public static boolean needRound(List<? extends Query> queries) {
+    for (Query query : queries) {
+      if (query instanceof AppliedIndexWatch || !(query.mode instanceof ReadMode.Linearizable)) {
+        return false;
+      }
+    }
+    return true;
+  }
+
   public boolean hasUnsubmitted() {
     return !collected.isEmpty() || isRefreshDue();
   }
@@ -170,7 +200,11 @@ public final class ReadTracker {
       core.accept(new Input.LeaseRead(register(leased), leased.size()));
     }
     if (!linearizable.isEmpty()) {
-      core.accept(new Input.Read(register(linearizable), linearizable.size()));
+      long ticket = register(linearizable);
+      core.accept(new Input.Read(ticket, linearizable.size()));
+      if (unconfirmed.containsKey(ticket)) { // A sole voter has confirmed it without a round.
+        rounds.start(ticket, now);
+      }
     }
     if (!needReadIndex.isEmpty() || isRefreshDue()) {
       long ticket = register(needReadIndex);
@@ -249,6 +283,7 @@ public final class ReadTracker {
   }
 
   public void onRefused(long ticket, Refusal refusal) {
+    rounds.reset(); // A refusal must not count as a fast round.
     requestedAt.remove(ticket);
     refuse(remove(ticket), refusal);
   }

@@ -32,7 +32,7 @@ class ProposalBatcherTest {
 
   @Test
   void groupWithADistantQuorumKeepsPipelining() {
-    startRoundAfterOneOf(ProposalBatcher.MAX_FASTEST_ROUND_NANOS + 1);
+    startRoundAfterOneOf(RoundTimer.MAX_FASTEST_ROUND_NANOS + 1);
 
     assertThat(batcher.shouldHold(1, 1, 0)).isFalse();
   }
