@@ -6,7 +6,7 @@
   <name>Bowline :: benchmarks :: peers</name>
   <description>The comparison with other systems. Not published.</description>
   <properties>
-    <ratis.version>3.3.0</ratis.version>
+    <ratis.version>3.3.1</ratis.version>
     <jraft.libraries>${project.build.directory}/jraft-libraries</jraft.libraries>
     <maven.javadoc.skip>true</maven.javadoc.skip>
   </properties>
@@ -15,12 +15,14 @@
     <dependency><groupId>io.bowline</groupId><artifactId>raft-examples-recipes</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-server</artifactId><version>${ratis.version}</version></dependency>
     <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-grpc</artifactId><version>${ratis.version}</version></dependency>
-    <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-metrics-default</artifactId><version>${ratis.version}</version></dependency>
+    <!-- Version 3.3.1 of this artifact could not be downloaded. -->
+    <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-metrics-default</artifactId><version>3.3.0</version>
+      <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
     <dependency><groupId>io.aeron</groupId><artifactId>aeron-cluster</artifactId><version>1.51.0</version></dependency>
     <dependency><groupId>com.alipay.sofa</groupId><artifactId>jraft-core</artifactId><version>1.4.1</version>
       <exclusions><exclusion><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId></exclusion></exclusions></dependency>
     <!-- Only the generated stubs, which run on Bowline's version of grpc-java. -->
-    <dependency><groupId>io.etcd</groupId><artifactId>jetcd-grpc</artifactId><version>0.8.7</version>
+    <dependency><groupId>io.etcd</groupId><artifactId>jetcd-grpc</artifactId><version>0.8.8</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
   </dependencies>

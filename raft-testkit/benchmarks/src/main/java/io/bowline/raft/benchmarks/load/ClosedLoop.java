@@ -14,7 +14,9 @@ import org.HdrHistogram.Recorder;
 public final class ClosedLoop extends ClosedLoopDriver {
   private static final long MAX_LATENCY_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-  private final Recorder latency = new Recorder(MAX_LATENCY_NANOS, 3);
+  /** Has two significant digits, because hundreds of loops with three would crowd the caches. */
+  private final Recorder latency = new Recorder(MAX_LATENCY_NANOS, 2);
+
   private volatile boolean measuring;
 
   public ClosedLoop(RaftClient<byte[], Long> client, int payloadBytes) {

@@ -100,9 +100,6 @@ public final class RatisCounter implements Adapter {
     // By default, a leader logs each new commit index as an entry, which no write's durability
     // needs.
     RaftServerConfigKeys.Log.setLogMetadataEnabled(settings, false);
-    // A composed append runs on the JDK's default executor. With fewer than three cores, JDK 17
-    // starts a thread for each.
-    RaftServerConfigKeys.Log.setAppendEntriesComposeEnabled(settings, false);
     if (tuned) {
       // Each request waits for a thread of this pool, which by default has no limit.
       RaftServerConfigKeys.ThreadPool.setClientSize(settings, 1);
