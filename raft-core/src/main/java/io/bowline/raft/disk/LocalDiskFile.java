@@ -21,7 +21,10 @@ final class LocalDiskFile implements DiskFile {
   /** Minimum read size at which direct I/O is worth the extra copy in user space. */
   private static final int MIN_DIRECT_READ_BYTES = 64 << 10;
 
-  /** Aligned per-thread buffer for direct reads. */
+  /**
+   * Aligned per-thread buffer for direct reads. Virtual threads use the page cache instead, because
+   * an application may open each of its groups on a new one.
+   */
   private static final ThreadLocal<ByteBuffer> DIRECT_READ_BUFFER =
       ThreadLocal.withInitial(() -> DiskFile.memory(MAX_READ));
 
@@ -95,7 +98,9 @@ final class LocalDiskFile implements DiskFile {
   public int read(ByteBuffer target, long position) throws IOException {
     boolean interrupted = InterruptGuard.clear();
     try {
-      DirectIoChannel directIo = target.remaining() < MIN_DIRECT_READ_BYTES ? null : direct();
+      boolean isCached =
+          target.remaining() < MIN_DIRECT_READ_BYTES || Thread.currentThread().isVirtual();
+      DirectIoChannel directIo = isCached ? null : direct();
       return directIo == null
           ? readCached(target, position)
           : readDirect(directIo, target, position);

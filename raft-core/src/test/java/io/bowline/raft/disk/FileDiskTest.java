@@ -12,6 +12,8 @@ import java.io.BufferedReader;
 import java.io.Closeable;
 import java.io.File;
 import java.io.IOException;
+import java.lang.management.BufferPoolMXBean;
+import java.lang.management.ManagementFactory;
 import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -23,6 +25,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
@@ -52,6 +56,35 @@ class FileDiskTest {
       assertThatThrownBy(() -> open.write(ByteBuffer.allocate(1), 0))
           .isInstanceOf(NonWritableChannelException.class);
     }
+  }
+
+  @Test
+  void virtualThreadsKeepNoReadBuffer() throws Exception {
+    Path file = Files.write(directory.resolve("a"), new byte[128 << 10]);
+    long before = directBytes();
+    CountDownLatch end = new CountDownLatch(1);
+    try (DiskFile open = disk.open(file)) {
+      for (int i = 0; i < 64; i++) {
+        FutureTask<Integer> read =
+            new FutureTask<>(() -> open.read(ByteBuffer.allocate(64 << 10), 0));
+        Thread.startVirtualThread(
+            new FutureTask<>(() -> {
+              read.run();
+              return end.await(1, TimeUnit.HOURS);
+            }));
+        assertThat(read.get()).isEqualTo(64 << 10);
+      }
+
+      assertThat(directBytes() - before).isLessThan(32 << 20);
+    } finally {
+      end.countDown();
+    }
+  }
+
+  private static long directBytes() {
+    return ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class).stream()
+        .mapToLong(BufferPoolMXBean::getTotalCapacity)
+        .sum();
   }
 
   @Test
