@@ -22,7 +22,6 @@ import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.StateHash;
 import io.bowline.raft.model.TransferOutcome;
 import io.bowline.raft.protocol.AppliedEntries;
-import io.bowline.raft.runtime.BackupJob;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.StateHashCall;
 import io.bowline.raft.runtime.request.AdminRequests;
@@ -537,7 +536,7 @@ public final class RaftAdmin {
     StackSpaceProbe.require();
     CompletableFuture<BackupOutcome> result = new CompletableFuture<>();
     OptionalLong nanos = timeout == null ? OptionalLong.empty() : OptionalLong.of(timeoutNanos());
-    BackupJob.start(runtime, Objects.requireNonNull(sink, "sink"), head, nanos, result::complete);
+    runtime.backup(Objects.requireNonNull(sink, "sink"), head, nanos, result::complete);
     return result;
   }
 

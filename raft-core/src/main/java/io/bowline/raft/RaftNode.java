@@ -39,10 +39,7 @@ import io.bowline.raft.protocol.ClientRequest;
 import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.protocol.SessionHeader;
 import io.bowline.raft.protocol.SessionKey;
-import io.bowline.raft.runtime.DateCorrector;
 import io.bowline.raft.runtime.NodeRuntime;
-import io.bowline.raft.runtime.SnapshotCall;
-import io.bowline.raft.runtime.TickScheduler;
 import io.bowline.raft.runtime.call.CallStore;
 import io.bowline.raft.runtime.date.DateEstimateReceiver;
 import io.bowline.raft.runtime.exec.BuiltInCommand;
@@ -60,12 +57,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -237,17 +236,15 @@ public final class RaftNode<C, R> implements AutoCloseable {
   void addLeaderServices(
       @Nullable C tick, List<LeaderTask<C, R>> tasks, GuardedEnvironment environment) {
     if (tick != null && adapter.stateMachine() instanceof TimedStateMachine<C, R> timed) {
-      runtime.addLeaderService(
-          new TickScheduler(runtime, timed::nextDeadline, term -> proposeInTerm(tick, term, true)));
+      runtime.scheduleTicks(timed::nextDeadline, term -> proposeInTerm(tick, term, true));
     }
     if (adapter.stateMachine() instanceof QueryableStateMachine<C, R> service
         && service.serviceDeclaration().usesDates()) {
-      DateCorrector dates =
-          new DateCorrector(
-              runtime, host.services.clocks, term -> command -> proposeBuiltIn(command, term));
-      runtime.addLeaderService(dates);
+      Supplier<OptionalLong> dates =
+          runtime.correctDates(
+              host.services.clocks, term -> command -> proposeBuiltIn(command, term));
       if (service instanceof DateEstimateReceiver receiver) {
-        receiver.attachDateEstimate(dates::agreedMillis);
+        receiver.attachDateEstimate(dates);
       }
     }
     for (LeaderTask<C, R> task : tasks) {
@@ -646,7 +643,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
   CompletableFuture<SnapshotOutcome> snapshot(@Nullable Duration timeout) {
     StackSpaceProbe.require();
     CompletableFuture<SnapshotOutcome> outcome = new CompletableFuture<>();
-    SnapshotCall.start(runtime, timeout, outcome::complete);
+    runtime.snapshot(timeout, outcome::complete);
     return outcome;
   }
 

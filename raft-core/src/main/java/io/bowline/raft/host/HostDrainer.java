@@ -98,7 +98,7 @@ public final class HostDrainer {
   /** Applies a drain to a replica that is listed in {@link OpenGroups} and about to start. */
   public synchronized void onOpening(NodeRuntime replica) {
     if (isDrained) {
-      replica.mailbox().post(new Input.Drain(true));
+      replica.post(new Input.Drain(true));
     }
   }
 
@@ -129,7 +129,7 @@ public final class HostDrainer {
       for (int i = 0; i < GROUPS_PER_ROUND && !groupsToNotify.isEmpty() && !isStopped; i++) {
         Replica replica = groups.replica(Objects.requireNonNull(groupsToNotify.pollFirst()));
         if (replica != null) {
-          replica.runtime().mailbox().post(new Input.Drain(isDrained));
+          replica.runtime().post(new Input.Drain(isDrained));
         }
       }
       if (!waiters.isEmpty() || !groupsToNotify.isEmpty()) {
@@ -186,7 +186,7 @@ public final class HostDrainer {
             .toList();
     if (leader == null) {
       // An election in progress may still need this host's vote, or may elect this host.
-      boolean isRunning = runtime.bootstrapId() != null && !runtime.lifecycle().isStopping();
+      boolean isRunning = runtime.bootstrapId() != null && !runtime.isStopping();
       return isRunning && voters.contains(self) ? "the group has no leader" : null;
     } else if (voters.equals(List.of(self))) {
       return "this host is the only voter";

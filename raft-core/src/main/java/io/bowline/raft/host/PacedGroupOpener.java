@@ -108,7 +108,7 @@ public final class PacedGroupOpener {
     }
     return node.runtime().view().leader() != null
         || node.runtime().removedAt().isPresent()
-        || node.runtime().lifecycle().isStopping();
+        || node.runtime().isStopping();
   }
 
   private boolean reachesQuorum(GroupId group) {
@@ -133,7 +133,7 @@ public final class PacedGroupOpener {
     try {
       return other.equals(self) || transport.isAnsweredBy(other);
     } catch (RuntimeException | Error e) {
-      node.runtime().reportUserCodeFailure("the transport", e);
+      node.runtime().guard().reportException("the transport", e);
       return false;
     }
   }

@@ -74,7 +74,7 @@ public record StoredReplicas(
     Set<GroupId> closed = groups();
     closed.removeIf(group -> {
       Replica node = open.replica(group);
-      return node != null && !node.runtime().lifecycle().isStopping();
+      return node != null && !node.runtime().isStopping();
     });
     return closed;
   }

@@ -7,9 +7,14 @@ import io.bowline.raft.model.Refusal;
 import io.bowline.raft.protocol.AppliedEntries;
 import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.runtime.apply.ApplyPipeline;
+import io.bowline.raft.runtime.apply.ReplicatedState;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
+import io.bowline.raft.runtime.handshake.HandshakeStage;
 import io.bowline.raft.runtime.log.CommittedEntryReader;
+import io.bowline.raft.runtime.log.TailCache;
+import io.bowline.raft.runtime.observe.NodeMetrics;
+import io.bowline.raft.runtime.observe.NodeObserver;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -28,19 +33,34 @@ public final class AppliedEntryServer {
   /** A reply is read in parts, because the Raft stage needs the tail cache's lock too. */
   private static final long PART_BYTES = 256 << 10;
 
-  private final NodeRuntime node;
   private final GuardedEnvironment environment;
+  private final NodeMetrics metrics;
+  private final NodeLifecycle lifecycle;
+  private final HandshakeStage handshake;
   private final ApplyPipeline apply;
+  private final ReplicatedState state;
   private final HealthMonitor health;
+  private final NodeObserver observer;
   private final CommittedEntryReader reader;
 
   AppliedEntryServer(
-      NodeRuntime node, ApplyPipeline apply, HealthMonitor health, CommittedEntryReader reader) {
-    this.node = node;
-    this.environment = node.setup().environment();
+      NodeSetup setup,
+      NodeLifecycle lifecycle,
+      HandshakeStage handshake,
+      ApplyPipeline apply,
+      ReplicatedState state,
+      HealthMonitor health,
+      NodeObserver observer,
+      TailCache tail) {
+    this.environment = setup.environment();
+    this.metrics = setup.metrics();
+    this.lifecycle = lifecycle;
+    this.handshake = handshake;
     this.apply = apply;
+    this.state = state;
     this.health = health;
-    this.reader = reader;
+    this.observer = observer;
+    this.reader = new CommittedEntryReader(tail, setup.storage());
   }
 
   /** Starts a read. Its future completes on the callback executor. */
@@ -62,13 +82,13 @@ public final class AppliedEntryServer {
 
   /** Exports an archiver's progress. Its reads show none, because they continue on a full disk. */
   public void reportArchived(long epochSeconds) {
-    if (node.unavailable() == null) {
-      node.metrics().setArchivedUntil(epochSeconds);
+    if (lifecycle.unavailable(handshake) == null) {
+      metrics.setArchivedUntil(epochSeconds);
     }
   }
 
   private @Nullable Refusal refusal(@Nullable FoundingId expected) {
-    Refusal unavailable = node.unavailable();
+    Refusal unavailable = lifecycle.unavailable(handshake);
     if (unavailable != null) {
       return unavailable;
     }
@@ -76,10 +96,9 @@ public final class AppliedEntryServer {
     // from before a recovery could make the archiver return to the old history.
     if (!health.answersReads()) {
       return new Refusal.Unconfirmed(
-          Objects.requireNonNullElse(
-              node.observer().notServingReason(), "the node is not serving"));
+          Objects.requireNonNullElse(observer.notServingReason(), "the node is not serving"));
     }
-    FoundingId own = Objects.requireNonNull(node.bootstrapId());
+    FoundingId own = Objects.requireNonNull(lifecycle.bootstrapId());
     return expected == null || expected.equals(own)
         ? null
         : new Refusal.OtherFounding(expected, own);
@@ -99,14 +118,14 @@ public final class AppliedEntryServer {
   private Outcome<AppliedEntries> readNow(long firstIndex) throws StorageException {
     long applied = apply.lastAppliedInLog();
     long clockMillis = environment.currentTimeMillis();
-    long replicatedTime = node.estimateReplicatedTime();
+    long replicatedTime = state.estimateTime();
     AppliedEntries reply =
         new AppliedEntries(readEntries(firstIndex, applied), clockMillis, replicatedTime);
     // A log that was closed meanwhile may look compacted.
-    Refusal stopped = node.unavailable();
+    Refusal stopped = lifecycle.unavailable(handshake);
     return stopped != null
         ? refused(stopped)
-        : new Outcome.Committed<>(Objects.requireNonNull(node.bootstrapId()), applied, reply);
+        : new Outcome.Committed<>(Objects.requireNonNull(lifecycle.bootstrapId()), applied, reply);
   }
 
   private EntryBatch readEntries(long first, long last) throws StorageException {
@@ -125,11 +144,11 @@ public final class AppliedEntryServer {
   }
 
   private Outcome<AppliedEntries> refused(Refusal refusal) {
-    return new Outcome.NotCommitted<>(refusal, node.view().leader());
+    return new Outcome.NotCommitted<>(refusal, lifecycle.view().leader());
   }
 
   private void deliver(
       Outcome<AppliedEntries> outcome, CompletableFuture<Outcome<AppliedEntries>> result) {
-    node.callbacks().execute(() -> result.complete(outcome));
+    environment.executor(Stage.CALLBACK).execute(() -> result.complete(outcome));
   }
 }

@@ -8,7 +8,9 @@ import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.SnapshotWork;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
+import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
+import io.bowline.raft.runtime.observe.SnapshotProgress;
 import io.bowline.raft.storage.snapshot.BackupFormat;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.storage.snapshot.SnapshotPace;
@@ -17,6 +19,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -29,14 +32,17 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Shared by that thread and the callback executor, under this object's lock.
  */
-public final class BackupJob {
+final class BackupJob {
   private static final int STALL_SECONDS = 60;
   private static final int CHECK_SECONDS = 5;
 
   private record Progress(List<SnapshotWork> taking, long writes) {}
 
-  private final NodeRuntime node;
   private final GuardedEnvironment environment;
+  private final Executor callbacks;
+  private final SnapshotFiles files;
+  private final SnapshotProgress snapshots;
+  private final NodeLifecycle lifecycle;
   private final OutputStream sink;
   private final byte @Nullable [] head;
   private final Consumer<BackupOutcome> receiver;
@@ -47,37 +53,30 @@ public final class BackupJob {
   private long writes;
   private boolean completed;
 
-  private BackupJob(
-      NodeRuntime node,
+  BackupJob(
+      NodeSetup setup,
+      SnapshotProgress snapshots,
+      NodeLifecycle lifecycle,
       OutputStream sink,
       byte @Nullable [] head,
       Consumer<BackupOutcome> receiver) {
     this.head = head;
-    this.node = node;
-    this.environment = node.setup().environment();
+    this.environment = setup.environment();
+    this.callbacks = environment.executor(Stage.CALLBACK);
+    this.files = setup.storage().snapshots();
+    this.snapshots = snapshots;
+    this.lifecycle = lifecycle;
     this.sink = sink;
     this.receiver = receiver;
   }
 
-  /**
-   * Starts a backup from any thread. The receiver is called once, on the callback executor.
-   *
-   * @param head the first bytes of an earlier backup to write again, or null for a new one
-   * @param timeoutNanos limits the whole backup; if empty, it fails after a minute without progress
-   */
-  public static void start(
-      NodeRuntime node,
-      OutputStream sink,
-      byte @Nullable [] head,
-      OptionalLong timeoutNanos,
-      Consumer<BackupOutcome> receiver) {
-    BackupJob backup = new BackupJob(node, sink, head, receiver);
-    timeoutNanos.ifPresentOrElse(
-        backup::scheduleTimeout, () -> backup.checkProgress(backup.progress(), 0));
+  /** Starts the backup. {@code takeSnapshot} must answer on the callback executor. */
+  void start(OptionalLong timeoutNanos, Consumer<Consumer<SnapshotOutcome>> takeSnapshot) {
+    timeoutNanos.ifPresentOrElse(this::scheduleTimeout, () -> checkProgress(progress(), 0));
     if (head == null) {
-      node.snapshot(backup::onSnapshotOutcome);
+      takeSnapshot.accept(this::onSnapshotOutcome);
     } else {
-      node.callbacks().execute(() -> backup.startWriting(0));
+      callbacks.execute(() -> startWriting(0));
     }
   }
 
@@ -112,7 +111,7 @@ public final class BackupJob {
     List<SnapshotWork> taking =
         reader != null
             ? List.of()
-            : node.snapshots().inProgress().stream()
+            : snapshots.inProgress().stream()
                 .filter(work -> work.kind() == SnapshotWork.Kind.TAKING)
                 .toList();
     return new Progress(taking, writes);
@@ -121,8 +120,7 @@ public final class BackupJob {
   private synchronized void schedule(long delayNanos, Runnable task) {
     if (!completed) {
       cancelDeadline =
-          environment.schedule(
-              environment.nanoTime() + delayNanos, () -> node.callbacks().execute(task));
+          environment.schedule(environment.nanoTime() + delayNanos, () -> callbacks.execute(task));
     }
   }
 
@@ -149,7 +147,7 @@ public final class BackupJob {
           .spareCallbackExecutor()
           .execute(() -> {
             BackupOutcome written = write(minIndex);
-            node.callbacks().execute(() -> complete(written));
+            callbacks.execute(() -> complete(written));
           });
     } catch (RuntimeException | Error e) {
       complete(
@@ -183,7 +181,6 @@ public final class BackupJob {
   }
 
   private @Nullable SnapshotReader open(long minIndex) throws IOException {
-    SnapshotFiles files = node.setup().storage().snapshots();
     for (EntryId last : files.keptFull()) {
       SnapshotReader opened = files.open(last, SnapshotPace.FREE);
       register(opened);
@@ -208,7 +205,7 @@ public final class BackupJob {
 
   private void writeToSink(byte[] part, boolean flushes) throws IOException {
     synchronized (this) {
-      if (completed || node.lifecycle().isStopping()) {
+      if (completed || lifecycle.isStopping()) {
         throw new IOException("the node has stopped or the backup timed out");
       }
       writes++;

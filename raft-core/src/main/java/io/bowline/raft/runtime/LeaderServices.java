@@ -1,9 +1,11 @@
 package io.bowline.raft.runtime;
 
 import io.bowline.raft.model.EntryId;
+import io.bowline.raft.model.NodeRole;
+import io.bowline.raft.runtime.compare.ReplicaComparator;
+import io.bowline.raft.runtime.observe.NodeEventListener.LeaderView;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.LongPredicate;
 
 /**
  * Notifies the components that work only on a leader whose state is up to date: the scheduler of
@@ -34,13 +36,20 @@ public final class LeaderServices {
   }
 
   private final List<Service> services = new ArrayList<>(0);
-  private final LongPredicate leads;
+  private final NodeLifecycle lifecycle;
+  private final ReplicaComparator comparator;
 
   /** The term of the last entry that this node has applied since it started, or 0. */
   private volatile long appliedTerm;
 
-  LeaderServices(LongPredicate leads) {
-    this.leads = leads;
+  LeaderServices(NodeLifecycle lifecycle, ReplicaComparator comparator) {
+    this.lifecycle = lifecycle;
+    this.comparator = comparator;
+  }
+
+  boolean leads(long term) {
+    LeaderView view = lifecycle.view();
+    return view.role() == NodeRole.LEADER && view.term() == term && !comparator.isOutvoted();
   }
 
   void add(Service service) {
@@ -49,7 +58,7 @@ public final class LeaderServices {
 
   void onBatchApplied(EntryId last) {
     appliedTerm = last.term();
-    if (leads.test(last.term())) {
+    if (leads(last.term())) {
       for (Service service : services) {
         service.onBatchApplied(last.term());
       }
@@ -58,7 +67,7 @@ public final class LeaderServices {
 
   /** Whether the node leads, and has applied the first entry of its term. Thread-safe. */
   boolean isReadyLeader() {
-    return leads.test(appliedTerm);
+    return leads(appliedTerm);
   }
 
   void onRoleChanged() {

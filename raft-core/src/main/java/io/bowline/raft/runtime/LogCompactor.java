@@ -4,6 +4,7 @@ import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.runtime.exec.WakeupTimer;
 import io.bowline.raft.runtime.log.LogWriter;
+import io.bowline.raft.runtime.observe.SnapshotProgress;
 import io.bowline.raft.runtime.snapshot.SnapshotPolicy;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -22,9 +23,11 @@ final class LogCompactor {
 
   private record Target(long index, long databaseBytes) {}
 
-  private final NodeRuntime node;
   private final NodeSetup setup;
   private final LogWriter writer;
+  private final SnapshotProgress snapshots;
+  private final NodeLoop loop;
+  private final NodeLifecycle lifecycle;
   private final WakeupTimer timer;
   private volatile Target target = new Target(0, 0);
 
@@ -37,10 +40,17 @@ final class LogCompactor {
   /** True from a failed copy for a peer until nothing is retained. */
   private volatile boolean hasCopyFailed;
 
-  LogCompactor(NodeRuntime node, LogWriter writer) {
-    this.node = node;
-    this.setup = node.setup();
+  LogCompactor(
+      NodeSetup setup,
+      LogWriter writer,
+      SnapshotProgress snapshots,
+      NodeLoop loop,
+      NodeLifecycle lifecycle) {
+    this.setup = setup;
     this.writer = writer;
+    this.snapshots = snapshots;
+    this.loop = loop;
+    this.lifecycle = lifecycle;
     Executor background = setup.environment().retryingExecutor(Stage.BACKGROUND);
     this.timer =
         new WakeupTimer(setup.environment(), CHECK_NANOS, () -> background.execute(this::check));
@@ -62,12 +72,12 @@ final class LogCompactor {
 
   private void check() {
     // A copy that runs out of space fails and is deleted, which must not cost the retained log.
-    long freeBytes = setup.storage().snapshots().freeBytes() + node.snapshots().takingBytes();
-    node.statusOnRaftStage(status -> compactFor(status, target, freeBytes));
+    long freeBytes = setup.storage().snapshots().freeBytes() + snapshots.takingBytes();
+    loop.withStatus(status -> compactFor(status, target, freeBytes));
   }
 
   private void compactFor(CoreStatus status, Target allowed, long freeBytes) {
-    if (node.lifecycle().isStopping()) {
+    if (lifecycle.isStopping()) {
       return;
     }
     long othersBytes = setup.host().load().retainedLogBytes().addAndGet(-retainedBytes);
@@ -85,8 +95,8 @@ final class LogCompactor {
     for (CoreStatus.Replication peer : peers) {
       // A new leader has a match index of 0 for an absent member, and so retains its whole log.
       if (peer.matchIndex() < index && !peer.isReceivingSnapshot()) {
-        long lacking = node.logBytesFrom(peer.matchIndex() + 1); // 0 if the storage cannot tell
-        long extra = Math.max(1, lacking - node.logBytesFrom(allowed.index() + 1));
+        long lacking = setup.storage().bytesFrom(peer.matchIndex() + 1); // 0 if unknown
+        long extra = Math.max(1, lacking - setup.storage().bytesFrom(allowed.index() + 1));
         if (lacking > 0 && extra <= limit) {
           index = peer.matchIndex();
           retainedBytes = extra;

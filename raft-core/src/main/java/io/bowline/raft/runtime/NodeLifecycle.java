@@ -1,16 +1,18 @@
 package io.bowline.raft.runtime;
 
-import io.bowline.raft.core.CoreConfig;
 import io.bowline.raft.core.Input;
 import io.bowline.raft.logging.CauseChain;
+import io.bowline.raft.model.Founding;
 import io.bowline.raft.model.FoundingId;
+import io.bowline.raft.model.FoundingStatus;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.exec.DeadlineTimer;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
-import io.bowline.raft.runtime.observe.NodeMetrics;
+import io.bowline.raft.runtime.handshake.HandshakeStage;
+import io.bowline.raft.runtime.observe.NodeEventListener.LeaderView;
 import io.bowline.raft.runtime.observe.NodeObserver;
 import io.bowline.raft.runtime.peer.PeerAddresses;
 import io.bowline.raft.runtime.request.MembershipPublisher;
@@ -40,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>State transitions are atomic and may happen on any thread. The Raft stage owns the timers.
  */
-public final class NodeLifecycle {
+final class NodeLifecycle {
   private enum State {
     OPEN,
     /** A leader is closing, and the Raft stage has not seen the request yet. */
@@ -100,19 +102,16 @@ public final class NodeLifecycle {
    * on the thread that stops the node.
    */
   NodeLifecycle(
-      GroupId group,
-      CoreConfig config,
-      NodeEnvironment environment,
+      NodeSetup setup,
       Mailbox mailbox,
       ProposalTracker proposals,
       PeerAddresses peers,
       MembershipPublisher clients,
       HealthMonitor health,
       NodeObserver observer,
-      NodeMetrics metrics,
       Consumer<StopReason> stopStages) {
-    this.group = group;
-    this.environment = environment;
+    this.group = setup.group();
+    this.environment = setup.environment();
     this.mailbox = mailbox;
     this.proposals = proposals;
     this.peers = peers;
@@ -120,13 +119,14 @@ public final class NodeLifecycle {
     this.health = health;
     this.observer = observer;
     this.stopStages = stopStages;
-    this.self = config.self();
-    this.electionTimeoutNanos = config.electionTimeoutNanos();
+    this.self = setup.core().self();
+    this.electionTimeoutNanos = setup.core().electionTimeoutNanos();
     this.closeTimer = new DeadlineTimer(environment, mailbox::execute, this::closeNow);
     this.disconnectTimer = new DeadlineTimer(environment, mailbox::execute, peers::disconnectAll);
     // A halted node keeps its metrics until it is closed, because an alert needs a series.
     this.closed =
-        CompletableFuture.allOf(logClosed, applyStopped, closeRequested).thenRun(metrics::close);
+        CompletableFuture.allOf(logClosed, applyStopped, closeRequested)
+            .thenRun(setup.metrics()::close);
   }
 
   void onBootstrapped(FoundingId id) {
@@ -154,6 +154,30 @@ public final class NodeLifecycle {
         : new Refusal.NotServed("this node was removed from the group at index " + index);
   }
 
+  /** Like {@link #refusal}, but also refuses while the handshakes have not formed the group. */
+  @Nullable Refusal unavailable(HandshakeStage handshake) {
+    Refusal refusal = refusal();
+    return refusal != null || bootstrapId != null
+        ? refusal
+        : notBootstrapped(handshake.bootstrapStatus());
+  }
+
+  /**
+   * Returns the refusal for a request that arrived while {@link #bootstrapId} was still null, that
+   * is, before the node was ready. {@code status} may already show the bootstrap as complete,
+   * because it is published just before the Raft core starts.
+   */
+  static Refusal notBootstrapped(FoundingStatus status) {
+    return new Refusal.NotFounded(
+        status.state() == Founding.State.COMPLETE ? "the node is still starting" : status.text());
+  }
+
+  /** The current role, term and leader. A stopped node is a follower without a leader. */
+  LeaderView view() {
+    LeaderView view = observer.view();
+    return isStopping() ? new LeaderView(NodeRole.FOLLOWER, view.term(), null, null) : view;
+  }
+
   // ---- removal
 
   /**
@@ -161,7 +185,7 @@ public final class NodeLifecycle {
    * 17). It stops serving and dialling, but still answers handshakes, so that an operator who tries
    * to add it again learns why that fails.
    */
-  public void onRemoved(long index) {
+  void onRemoved(long index) {
     mailbox.execute(() -> retire(index));
   }
 
@@ -268,7 +292,7 @@ public final class NodeLifecycle {
   }
 
   /** Whether the node has halted or is stopping its stages. Thread-safe. */
-  public boolean isStopping() {
+  boolean isStopping() {
     return stopReason.get() != null;
   }
 

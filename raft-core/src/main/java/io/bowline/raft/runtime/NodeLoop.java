@@ -109,7 +109,12 @@ final class NodeLoop extends Actor {
     }
   }
 
-  /** Passes the core's status to the task on this stage, once the core runs. Thread-safe. */
+  /** Passes the current status to the task on this stage. Thread-safe. */
+  void withStatus(Consumer<CoreStatus> task) {
+    mailbox.execute(() -> task.accept(status()));
+  }
+
+  /** Like {@link #withStatus}, but waits until the core runs. */
   void withCoreStatus(Consumer<CoreStatus> task) {
     mailbox.execute(() -> {
       if (core == null) {

@@ -3,6 +3,7 @@ package io.bowline.raft.runtime;
 import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.SnapshotWork;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.observe.SnapshotProgress;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -17,11 +18,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe.
  */
-public final class SnapshotCall {
+final class SnapshotCall {
   private static final Duration STALL_TIMEOUT = Duration.ofMinutes(1);
   private static final long MAX_TIMEOUT_NANOS = TimeUnit.DAYS.toNanos(365);
 
-  private final NodeRuntime node;
+  private final NodeEnvironment environment;
+  private final SnapshotProgress snapshots;
   private final boolean extendsOnProgress;
   private final long timeoutNanos;
   private final Consumer<SnapshotOutcome> receiver;
@@ -30,9 +32,13 @@ public final class SnapshotCall {
   private Runnable cancelTimer = () -> {};
   private boolean completed;
 
-  private SnapshotCall(
-      NodeRuntime node, @Nullable Duration timeout, Consumer<SnapshotOutcome> receiver) {
-    this.node = node;
+  SnapshotCall(
+      NodeEnvironment environment,
+      SnapshotProgress snapshots,
+      @Nullable Duration timeout,
+      Consumer<SnapshotOutcome> receiver) {
+    this.environment = environment;
+    this.snapshots = snapshots;
     this.extendsOnProgress = timeout == null;
     this.timeoutNanos =
         Math.min(
@@ -41,17 +47,14 @@ public final class SnapshotCall {
     this.receiver = receiver;
   }
 
-  /** Requests a snapshot from any thread. The receiver is called once, on the callback executor. */
-  public static void start(
-      NodeRuntime node, @Nullable Duration timeout, Consumer<SnapshotOutcome> receiver) {
-    SnapshotCall call = new SnapshotCall(node, timeout, receiver);
-    call.scheduleTimeout();
-    node.snapshot(call::complete);
+  /** Starts the wait, and returns the receiver for the snapshot's outcome. */
+  Consumer<SnapshotOutcome> start() {
+    scheduleTimeout();
+    return this::complete;
   }
 
   private synchronized void scheduleTimeout() {
     if (!completed) {
-      NodeEnvironment environment = node.setup().environment();
       List<SnapshotWork> before = localProgress();
       cancelTimer =
           environment.schedule(environment.nanoTime() + timeoutNanos, () -> onTimeout(before));
@@ -59,7 +62,7 @@ public final class SnapshotCall {
   }
 
   private List<SnapshotWork> localProgress() {
-    return node.snapshots().inProgress().stream().filter(work -> work.peer() == null).toList();
+    return snapshots.inProgress().stream().filter(work -> work.peer() == null).toList();
   }
 
   private void onTimeout(List<SnapshotWork> before) {
@@ -77,7 +80,8 @@ public final class SnapshotCall {
             : "the snapshot did not finish within "
                 + period
                 + " and continues in the background: the node's status shows its progress";
-    node.callbacks()
+    environment
+        .executor(NodeEnvironment.Stage.CALLBACK)
         .execute(
             () -> complete(new SnapshotOutcome.NotTaken(SnapshotOutcome.Reason.TIMED_OUT, detail)));
   }

@@ -18,40 +18,17 @@ import java.util.Objects;
  *
  * <p>Runs on the Raft stage and has no state of its own.
  */
-final class StateChangeHandler {
-  private final Incarnation incarnation;
-  private final PeerAddresses peers;
-  private final HandshakeStage handshake;
-  private final MembershipPublisher clients;
-  private final AdminRequests adminRequests;
-  private final HealthMonitor health;
-  private final NodeLifecycle lifecycle;
-  private final NodeObserver observer;
-  private final LeaderServices leaderServices;
-  private final ReplicaComparator comparator;
-
-  StateChangeHandler(
-      Incarnation incarnation,
-      PeerAddresses peers,
-      HandshakeStage handshake,
-      MembershipPublisher clients,
-      AdminRequests adminRequests,
-      HealthMonitor health,
-      NodeLifecycle lifecycle,
-      NodeObserver observer,
-      LeaderServices leaderServices,
-      ReplicaComparator comparator) {
-    this.incarnation = incarnation;
-    this.peers = peers;
-    this.handshake = handshake;
-    this.clients = clients;
-    this.adminRequests = adminRequests;
-    this.health = health;
-    this.lifecycle = lifecycle;
-    this.observer = observer;
-    this.leaderServices = leaderServices;
-    this.comparator = comparator;
-  }
+record StateChangeHandler(
+    Incarnation incarnation,
+    PeerAddresses peers,
+    HandshakeStage handshake,
+    MembershipPublisher clients,
+    AdminRequests adminRequests,
+    HealthMonitor health,
+    NodeLifecycle lifecycle,
+    NodeObserver observer,
+    LeaderServices leaderServices,
+    ReplicaComparator comparator) {
 
   void handle(Effect effect) {
     switch (effect) {

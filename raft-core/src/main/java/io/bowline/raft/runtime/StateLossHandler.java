@@ -17,43 +17,20 @@ import org.jspecify.annotations.Nullable;
  * voter (durability.md rule P6).
  *
  * <p>Called by the apply stage; decides on the Raft stage.
+ *
+ * @param compactedAtStart the index just before the first log entry at startup
+ * @param committedAtStart the log prefix that a snapshot or a database covered at startup, if any
  */
-final class StateLossHandler {
-  private final Incarnation self;
-
-  /** The index just before the first log entry at startup. */
-  private final long compactedAtStart;
-
-  /** The log prefix that a snapshot or a durable state machine covered at startup, if any. */
-  private final @Nullable SnapshotMeta committedAtStart;
-
-  private final RaftStorage storage;
-  private final Mailbox mailbox;
-  private final NodeLoop loop;
-  private final LongSupplier lastApplied;
-  private final NodeObserver observer;
-  private final HaltHandler haltHandler;
-
-  StateLossHandler(
-      Incarnation self,
-      long compactedAtStart,
-      @Nullable SnapshotMeta committedAtStart,
-      RaftStorage storage,
-      Mailbox mailbox,
-      NodeLoop loop,
-      LongSupplier lastApplied,
-      NodeObserver observer,
-      HaltHandler haltHandler) {
-    this.self = self;
-    this.compactedAtStart = compactedAtStart;
-    this.committedAtStart = committedAtStart;
-    this.storage = storage;
-    this.mailbox = mailbox;
-    this.loop = loop;
-    this.lastApplied = lastApplied;
-    this.observer = observer;
-    this.haltHandler = haltHandler;
-  }
+record StateLossHandler(
+    Incarnation self,
+    long compactedAtStart,
+    @Nullable SnapshotMeta committedAtStart,
+    RaftStorage storage,
+    Mailbox mailbox,
+    NodeLoop loop,
+    LongSupplier lastApplied,
+    NodeObserver observer,
+    HaltHandler haltHandler) {
 
   /**
    * Called with true when the state is lost, and with false once it is restored.

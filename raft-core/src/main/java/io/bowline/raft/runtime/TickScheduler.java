@@ -8,12 +8,15 @@ import io.bowline.raft.runtime.exec.DeadlineTimer;
 import io.bowline.raft.runtime.exec.ExceptionRedactor;
 import io.bowline.raft.runtime.exec.FailureTracker;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
+import io.bowline.raft.runtime.state.StateStore;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by the Raft stage, except for {@link #onBatchApplied} and its two fields.
  */
-public final class TickScheduler implements LeaderServices.Service {
+final class TickScheduler implements LeaderServices.Service {
   private static final long MILLI = 1_000_000L;
   private static final long MIN_TICK_INTERVAL_NANOS = 10 * MILLI;
   private static final long RETRY_NANOS = 100 * MILLI;
@@ -52,9 +55,12 @@ public final class TickScheduler implements LeaderServices.Service {
 
   private static final String NEXT_DEADLINE = "nextDeadline";
 
-  private final NodeRuntime runtime;
+  private final Mailbox mailbox;
+  private final NodeLoop loop;
+  private final LongPredicate leads;
+  private final StateStore store;
   private final FailureTracker failures;
-  private final NodeEnvironment environment;
+  private final GuardedEnvironment environment;
   private final Callable<OptionalLong> nextDeadline;
   private final LongFunction<CompletableFuture<? extends Outcome<?>>> proposeTick;
   private final DeadlineTimer timer;
@@ -83,16 +89,23 @@ public final class TickScheduler implements LeaderServices.Service {
    *
    * @param proposeTick proposes the tick in the given term
    */
-  public TickScheduler(
-      NodeRuntime runtime,
+  TickScheduler(
+      GuardedEnvironment environment,
+      Mailbox mailbox,
+      NodeLoop loop,
+      LongPredicate leads,
+      StateStore store,
       Callable<OptionalLong> nextDeadline,
       LongFunction<CompletableFuture<? extends Outcome<?>>> proposeTick) {
-    this.runtime = runtime;
-    this.failures = runtime.guard().failures();
-    this.environment = runtime.setup().environment();
+    this.mailbox = mailbox;
+    this.loop = loop;
+    this.leads = leads;
+    this.store = store;
+    this.failures = environment.guard().failures();
+    this.environment = environment;
     this.nextDeadline = nextDeadline;
     this.proposeTick = proposeTick;
-    this.timer = new DeadlineTimer(environment, runtime.mailbox()::execute, this::advance);
+    this.timer = new DeadlineTimer(environment, mailbox::execute, this::advance);
     this.nextTickAt = environment.nanoTime();
   }
 
@@ -102,7 +115,7 @@ public final class TickScheduler implements LeaderServices.Service {
     if (next != reportedDeadline || ledTerm != reportedTerm) {
       reportedDeadline = next;
       reportedTerm = ledTerm;
-      runtime.mailbox().execute(() -> setDeadline(ledTerm, next));
+      mailbox.execute(() -> setDeadline(ledTerm, next));
     }
   }
 
@@ -112,8 +125,8 @@ public final class TickScheduler implements LeaderServices.Service {
       failures.clear(Work.TICK, NEXT_DEADLINE);
       return next.isEmpty() ? NONE : Math.max(0, Math.min(UNREACHABLE, next.getAsLong()));
     } catch (Exception | Error e) {
-      if (!runtime.store().onReadFailed(e)) {
-        runtime.guard().reportException("the state machine's nextDeadline", e);
+      if (!store.onReadFailed(e)) {
+        environment.guard().reportException("the state machine's nextDeadline", e);
       }
       failures.record(Work.TICK, NEXT_DEADLINE, ExceptionRedactor.redact(e));
       reportedTerm = 0; // the Raft stage must clear the failure if the node no longer leads
@@ -135,7 +148,7 @@ public final class TickScheduler implements LeaderServices.Service {
 
   @Override
   public void onRoleChanged() {
-    if (!runtime.leads(term)) {
+    if (!leads.test(term)) {
       stop();
     }
   }
@@ -150,18 +163,18 @@ public final class TickScheduler implements LeaderServices.Service {
 
   /** Does whatever is due, and arms the timer for the next step. */
   private void advance() {
-    if (deadline == NONE || !runtime.leads(term)) {
+    if (deadline == NONE || !leads.test(term)) {
       stop();
       return;
     }
     long now = environment.nanoTime();
     if (now - recordTimeAt >= 0) {
       recordTimeAt = now + RECORD_TIME_INTERVAL_NANOS;
-      runtime.mailbox().post(new Input.RecordTime());
+      mailbox.post(new Input.RecordTime());
     }
     long wait = recordTimeAt - now;
     if (!tickInFlight) {
-      long untilTick = Math.max(deadline - runtime.loop().replicatedTimeAt(now), nextTickAt - now);
+      long untilTick = Math.max(deadline - loop.replicatedTimeAt(now), nextTickAt - now);
       if (untilTick <= 0) {
         startTick(now);
       } else {
@@ -189,8 +202,8 @@ public final class TickScheduler implements LeaderServices.Service {
       outcome = CompletableFuture.failedFuture(e);
     }
     CompletableFuture<?> _ =
-        outcome.whenComplete((result, failure) ->
-            runtime.mailbox().execute(() -> onTickEnded(tickDeadline, result, failure)));
+        outcome.whenComplete(
+            (result, failure) -> mailbox.execute(() -> onTickEnded(tickDeadline, result, failure)));
   }
 
   /** A committed tick's effect is already known, because outcomes follow their batch's report. */
@@ -220,6 +233,6 @@ public final class TickScheduler implements LeaderServices.Service {
   private void slowDown(String warning, Throwable cause) {
     nextTickAt = environment.nanoTime() + STUCK_INTERVAL_NANOS;
     failures.record(Work.TICK, warning + ": " + FailureTracker.describe(cause));
-    runtime.guard().reportFailure(warning, cause);
+    environment.guard().reportFailure(warning, cause);
   }
 }

@@ -37,7 +37,7 @@ class BackupJobTest {
           }
         };
     List<BackupOutcome> outcomes = new ArrayList<>();
-    BackupJob.start(node.runtime, slow, null, timeoutNanos, outcomes::add);
+    node.runtime.backup(slow, null, timeoutNanos, outcomes::add);
     environment.run();
     assertThat(outcomes).hasSize(1);
     return outcomes.get(0);
@@ -55,7 +55,7 @@ class BackupJobTest {
     closed.close();
     List<BackupOutcome> outcomes = new ArrayList<>();
     for (OutputStream out : List.of(OutputStream.nullOutputStream(), closed)) {
-      BackupJob.start(node.runtime, out, null, OptionalLong.empty(), outcomes::add);
+      node.runtime.backup(out, null, OptionalLong.empty(), outcomes::add);
       environment.advance(SECOND);
     }
     node.close();
@@ -66,7 +66,7 @@ class BackupJobTest {
 
   private BackupOutcome write(ManuallySteppedNode node, OutputStream sink, byte @Nullable [] head) {
     List<BackupOutcome> outcomes = new ArrayList<>();
-    BackupJob.start(node.runtime, sink, head, OptionalLong.empty(), outcomes::add);
+    node.runtime.backup(sink, head, OptionalLong.empty(), outcomes::add);
     environment.advance(SECOND);
     return outcomes.get(0);
   }

@@ -15,7 +15,7 @@ class BootstrapRefusalTest {
     FoundingStatus complete =
         new FoundingStatus(Founding.State.COMPLETE, new FoundingId(1, 2), List.of(), null);
 
-    assertThat(NodeRuntime.notBootstrapped(complete))
+    assertThat(NodeLifecycle.notBootstrapped(complete))
         .isEqualTo(new Refusal.NotFounded("the node is still starting"));
   }
 }

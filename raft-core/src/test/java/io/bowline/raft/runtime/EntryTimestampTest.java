@@ -14,12 +14,10 @@ class EntryTimestampTest {
     ManuallySteppedNode node = ManuallySteppedNode.startLeader(environment);
     node.propose(1);
 
-    node.runtime
-        .mailbox()
-        .execute(() -> {
-          environment.pause(3 * SECOND);
-          node.offer(1);
-        });
+    node.runtime.parts.mailbox.execute(() -> {
+      environment.pause(3 * SECOND);
+      node.offer(1);
+    });
     environment.run();
 
     assertThat(timeAt(node, 3) - timeAt(node, 2)).isEqualTo(3 * SECOND);

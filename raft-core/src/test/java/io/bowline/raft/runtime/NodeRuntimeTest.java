@@ -245,10 +245,10 @@ class NodeRuntimeTest {
 
   @Test
   void outOfMemoryInUserCodeHaltsNodeButStackOverflowDoesNot() {
-    node.runtime.reportUserCodeFailure("a codec", new StackOverflowError());
+    node.runtime.guard().reportException("a codec", new StackOverflowError());
     assertThat(node.runtime.haltedBecause()).isNull();
 
-    node.runtime.reportUserCodeFailure("a codec", new OutOfMemoryError("heap"));
+    node.runtime.guard().reportException("a codec", new OutOfMemoryError("heap"));
 
     assertThat(node.runtime.haltedBecause()).contains("out of memory", "heap");
   }
@@ -301,7 +301,7 @@ class NodeRuntimeTest {
   @Test
   void proposalQueuedJustBeforeHaltIsRefusedOnce() {
     node.offer(1);
-    node.runtime.mailbox().execute(() -> node.runtime.halt("a test", null));
+    node.runtime.parts.mailbox.execute(() -> node.runtime.parts.lifecycle.halt("a test", null));
     environment.run();
 
     assertThat(node.outcomes).singleElement().isInstanceOf(Refusal.Closed.class);
@@ -332,12 +332,13 @@ class NodeRuntimeTest {
   void readBeforeCoreStartsIsRefusedAndFreesItsReservedCapacity() throws StorageException {
     ManuallySteppedNode fresh = new ManuallySteppedNode(new ManualEnvironment());
 
-    assertThat(fresh.runtime.mailbox().offer(new Mailbox.Queries(List.of(fresh.query())))).isNull();
-    fresh.runtime.loop().wake();
+    assertThat(fresh.runtime.parts.mailbox.offer(new Mailbox.Queries(List.of(fresh.query()))))
+        .isNull();
+    fresh.runtime.parts.loop.wake();
     fresh.environment.run();
 
     assertThat(fresh.outcomes).containsExactly(new Refusal.NotLeader());
-    assertThat(fresh.runtime.admission().pendingReads()).isZero();
+    assertThat(fresh.runtime.parts.admission.pendingReads()).isZero();
   }
 
   @Test

@@ -49,11 +49,9 @@ class AdminRequestsTest {
   }
 
   private void identifyNewPeer() {
-    node.runtime
-        .mailbox()
-        .post(
-            new Input.ReplicaIdentified(
-                NEW.id(), new ReplicaInfo(NEW.incarnation(), Membership.FEATURE_LEVEL, 1)));
+    node.runtime.post(
+        new Input.ReplicaIdentified(
+            NEW.id(), new ReplicaInfo(NEW.incarnation(), Membership.FEATURE_LEVEL, 1)));
   }
 
   private void assertRefused(Reason reason) {
@@ -135,8 +133,8 @@ class AdminRequestsTest {
     environment.run();
     node.events.clear();
 
-    node.runtime.lifecycle().onRemoved(7);
-    node.runtime.lifecycle().onRemoved(7);
+    node.reportRemoval(7);
+    node.reportRemoval(7);
     environment.run();
     node.propose(1);
     assertThat(node.dialled).as("connections stay open for messages in flight").isNotEmpty();

@@ -9,7 +9,6 @@ import io.bowline.raft.model.SnapshotOutcome.Reason;
 import io.bowline.raft.model.SnapshotWork;
 import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.runtime.ManuallySteppedNode;
-import io.bowline.raft.runtime.SnapshotCall;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.runtime.observe.SnapshotProgress;
@@ -35,7 +34,7 @@ class SnapshotRequestTest {
   @Test
   void requestTimesOutOnceWhileApplyIsStuck() {
     environment.paused.add(Stage.APPLY);
-    SnapshotCall.start(node.runtime, Duration.ofSeconds(3), outcomes::add);
+    node.runtime.snapshot(Duration.ofSeconds(3), outcomes::add);
     environment.advance(3 * SECOND);
     assertNotTaken(Reason.TIMED_OUT);
 
@@ -47,7 +46,7 @@ class SnapshotRequestTest {
   @Test
   void requestWithoutTimeoutWaitsOnlyWhileThereIsProgress() {
     environment.paused.add(Stage.STATE);
-    SnapshotCall.start(node.runtime, null, outcomes::add);
+    node.runtime.snapshot(null, outcomes::add);
     SnapshotProgress.Operation write =
         node.runtime.snapshots().begin(SnapshotWork.Kind.TAKING, null, 1, 100);
     for (int minute = 1; minute <= 3; minute++) {

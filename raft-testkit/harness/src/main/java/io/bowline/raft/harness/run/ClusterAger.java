@@ -149,8 +149,9 @@ final class ClusterAger {
   private static void skipRequests(RaftNode<?, ?> node, long count) {
     try {
       Object runtime = field(node, "runtime").get(node);
-      Field lastTicket = field(runtime, "lastTicket");
-      lastTicket.setLong(runtime, lastTicket.getLong(runtime) + count);
+      Object parts = field(runtime, "parts").get(runtime);
+      Field lastTicket = field(parts, "lastTicket");
+      lastTicket.setLong(parts, lastTicket.getLong(parts) + count);
     } catch (ReflectiveOperationException e) {
       throw new LinkageError("the node's request counter has moved", e);
     }

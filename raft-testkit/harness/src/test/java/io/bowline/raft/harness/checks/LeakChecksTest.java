@@ -66,7 +66,7 @@ class LeakChecksTest {
 
   @Test
   void detectsOversizedCollection() throws ReflectiveOperationException {
-    Collection<Object> ended = collection("runtime", "reads", "confirmed");
+    Collection<Object> ended = collection("runtime", "parts", "reads", "confirmed");
     IntStream.range(0, 24 + 2 * 8).forEach(read -> ended.add(List.of()));
     assertThat(leak()).isNull();
 
@@ -78,14 +78,14 @@ class LeakChecksTest {
 
   @Test
   void detectsBytesStillReservedOnAnIdleNode() throws ReflectiveOperationException {
-    ((AtomicLong) readFieldPath("runtime", "mailbox", "messageBytes")).addAndGet(1);
+    ((AtomicLong) readFieldPath("runtime", "parts", "mailbox", "messageBytes")).addAndGet(1);
 
     assertThat(leak()).contains("Mailbox.messageBytes has 1 pending items");
   }
 
   @Test
   void detectsRetainedBuffersThatNoCounterTracks() throws ReflectiveOperationException {
-    Collection<Object> anywhere = collection("runtime", "loop", "early");
+    Collection<Object> anywhere = collection("runtime", "parts", "loop", "early");
     anywhere.add(new byte[64 << 10]);
     assertThat(leak()).isNull();
 

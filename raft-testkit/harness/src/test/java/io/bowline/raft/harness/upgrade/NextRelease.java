@@ -182,7 +182,7 @@ final class NextRelease {
             file,
             "final class EffectRunner {",
             "final class EffectRunner { io.bowline.raft.runtime.state.CompatibilityLevels levels;"),
-        edit("runtime/NodeRuntime", "this.loop =", "runner.levels = levels; this.loop ="));
+        edit("runtime/NodeComponents", "guard.onFatal(", "runner.levels = levels; guard.onFatal("));
   }
 
   private static SeededBug.Edit edit(String file, String find, String put) {
