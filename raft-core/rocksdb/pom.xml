@@ -5,17 +5,14 @@
   <artifactId>raft-rocksdb</artifactId>
   <name>Bowline :: RocksDB</name>
   <description>Replicated tables and timers in RocksDB.</description>
+  <properties><test.useModulePath>false</test.useModulePath></properties>
   <dependencies>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-core</artifactId></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-support</artifactId></dependency>
     <dependency><groupId>org.rocksdb</groupId><artifactId>rocksdbjni</artifactId><version>${rocksdb.version}</version></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit-junit5</artifactId><scope>test</scope></dependency>
     <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
   </dependencies>
-  <build><plugins>
-    <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-surefire-plugin</artifactId>
-      <!-- This module does not require the testkit, which could not reach raft-core's internals from the class path. -->
-      <configuration><useModulePath>false</useModulePath></configuration></plugin>
-  </plugins></build>
 </project>

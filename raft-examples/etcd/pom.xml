@@ -11,6 +11,7 @@
   </properties>
   <dependencies>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-rocksdb</artifactId></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-codecs</artifactId></dependency>
     <!-- Only the generated stubs, which run on Bowline's versions of grpc-java and protobuf. -->
     <dependency><groupId>io.etcd</groupId><artifactId>jetcd-grpc</artifactId><version>0.8.7</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>

@@ -10,7 +10,7 @@
     <exec.skip>false</exec.skip>
   </properties>
   <dependencies>
-    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId><version>${jackson.version}</version></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-codecs</artifactId></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-rocksdb</artifactId></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>

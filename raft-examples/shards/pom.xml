@@ -8,6 +8,7 @@
     <main.class>io.bowline.raft.examples.shards.ShardsMain</main.class>
   </properties>
   <dependencies>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-telemetry</artifactId></dependency>
     <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId></dependency>
     <dependency><groupId>io.micrometer</groupId><artifactId>micrometer-registry-prometheus</artifactId></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-testkit</artifactId><scope>test</scope></dependency>

@@ -15,6 +15,7 @@
   <dependencies>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-core</artifactId></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-grpc-transport</artifactId></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-tools</artifactId></dependency>
     <!-- "bowline disaster" runs these classes in a child JVM, with the service's own RocksDB.
          The dependency is optional, so that its exclusion never takes RocksDB from another module. -->
     <dependency><groupId>io.bowline</groupId><artifactId>raft-rocksdb</artifactId><scope>runtime</scope><optional>true</optional>

@@ -60,8 +60,7 @@
           </transformers>
           <filters>
             <filter><artifact>io.bowline:raft-grpc-transport</artifact>
-              <!-- ProtobufCodec takes the application's messages, which extend the application's protobuf. -->
-              <excludes><exclude>io/bowline/raft/codec/ProtobufCodec*</exclude><exclude>module-info.class</exclude><exclude>META-INF/**</exclude></excludes></filter>
+              <excludes><exclude>module-info.class</exclude><exclude>META-INF/**</exclude></excludes></filter>
             <!-- Only what is listed is copied, so that a new version cannot add a resource that clashes.
                  BoringSSL is left out, because the transport uses the JVM's TLS provider. -->
             <filter><artifact>io.grpc</artifact><includes>
@@ -84,7 +83,7 @@
     <id>dist</id>
     <activation><property><name>dist</name></property></activation>
     <build><plugins>
-      <plugin><groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId><version>3.9.1</version>
+      <plugin><groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId>
         <executions><execution><phase>package</phase><goals><goal>attach-artifact</goal></goals><configuration><artifacts>
           <artifact><file>../target/raft-grpc-transport-${project.version}-sources.jar</file><classifier>sources</classifier></artifact>
           <artifact><file>../target/raft-grpc-transport-${project.version}-javadoc.jar</file><classifier>javadoc</classifier></artifact>

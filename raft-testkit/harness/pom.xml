@@ -42,7 +42,7 @@
     </properties>
     <dependencies>
       <!-- PIT mutates only a direct dependency. -->
-      <dependency><groupId>io.bowline</groupId><artifactId>raft-protocol</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.bowline</groupId><artifactId>raft-protocol</artifactId></dependency>
       <dependency><groupId>org.junit.platform</groupId><artifactId>junit-platform-launcher</artifactId><scope>test</scope></dependency>
     </dependencies>
     <build><plugins>

@@ -12,13 +12,18 @@ module io.bowline.raft.protocol {
       io.bowline.raft;
   exports io.bowline.raft.model.internal to
       io.bowline.raft,
+      io.bowline.raft.client,
       io.bowline.raft.grpc,
       io.bowline.raft.spring,
-      io.bowline.raft.testkit;
+      io.bowline.raft.storage,
+      io.bowline.raft.testkit,
+      io.bowline.raft.tools;
   exports io.bowline.raft.protocol.internal to
       io.bowline.raft,
+      io.bowline.raft.storage,
       io.bowline.raft.testkit;
   exports io.bowline.raft.watch to
       io.bowline.raft,
+      io.bowline.raft.client,
       io.bowline.raft.testkit;
 }

@@ -23,7 +23,7 @@ import io.bowline.raft.protocol.ClientReply;
 import io.bowline.raft.protocol.SessionHeader;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.directory.Restoration;
-import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.segmented.SegmentedStorage;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

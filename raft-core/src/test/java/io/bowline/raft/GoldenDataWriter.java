@@ -26,7 +26,7 @@ import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.common.LostReplica;
 import io.bowline.raft.storage.common.RebuildJournal;
 import io.bowline.raft.storage.directory.Restoration;
-import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.segmented.SegmentedStorage;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -9,7 +9,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.common.LostReplica;
 import io.bowline.raft.storage.common.RebuildJournal;
-import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.segmented.SegmentedStorage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

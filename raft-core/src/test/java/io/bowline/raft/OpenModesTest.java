@@ -8,8 +8,8 @@ import io.bowline.raft.RestartableClusterFixture.OpenMode;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.Founding;
 import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.directory.DirectoryInspector;
 import io.bowline.raft.storage.directory.Renewal;
-import io.bowline.raft.storage.directory.SegmentedStorage;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
@@ -38,7 +38,7 @@ class OpenModesTest {
   private Identity openAndReadIdentity(OpenMode opening) throws Exception {
     members.open("n1", opening);
     members.close("n1");
-    return SegmentedStorage.identityOf(members.directory("n1"));
+    return DirectoryInspector.identityOf(members.directory("n1"));
   }
 
   private void assertRefused(OpenMode opening, Reason reason, String message) {

@@ -10,7 +10,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
-import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.segmented.SegmentedStorage;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests how {@code disaster} treats the files and options that operators give it. */
 class DisasterCommandTest {
   private static final Path REPORT =
-      Path.of("../../raft-core/src/test/resources/golden/disaster-report-1.txt");
+      Path.of("../../raft-core/tools/src/test/resources/golden/disaster-report-1.txt");
 
   @TempDir Path temp;
 

@@ -20,7 +20,7 @@ import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
-import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.segmented.SegmentedStorage;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

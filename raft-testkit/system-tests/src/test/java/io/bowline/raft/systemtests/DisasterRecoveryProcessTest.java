@@ -14,7 +14,7 @@ import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
-import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.directory.DirectoryInspector;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -108,7 +108,7 @@ class DisasterRecoveryProcessTest {
 
   private static FoundingId recover(Path data) throws IOException {
     DisasterSteps.recoverAlone(data, "none", null);
-    return Objects.requireNonNull(SegmentedStorage.identityOf(data).founding().id());
+    return Objects.requireNonNull(DirectoryInspector.identityOf(data).founding().id());
   }
 
   private static String addCommand(ProcessCluster cluster, int number) {

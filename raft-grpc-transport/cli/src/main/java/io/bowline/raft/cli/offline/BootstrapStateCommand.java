@@ -5,7 +5,7 @@ import io.bowline.raft.cli.output.ResultFields;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.storage.Identity;
-import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.directory.DirectoryInspector;
 import java.nio.file.Path;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
@@ -41,7 +41,7 @@ public final class BootstrapStateCommand implements Callable<Integer> {
   public Integer call() {
     Identity identity;
     try {
-      identity = SegmentedStorage.identityOf(directory);
+      identity = DirectoryInspector.identityOf(directory);
     } catch (StorageException e) {
       EscapingPrinter.printError(spec, e.getMessage());
       return UNREADABLE;

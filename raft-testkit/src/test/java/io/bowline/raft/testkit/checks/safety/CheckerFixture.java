@@ -17,7 +17,7 @@ import io.bowline.raft.protocol.Message;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
-import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.segmented.SegmentedStorage;
 import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.messages.MessageSafetyChecks;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;

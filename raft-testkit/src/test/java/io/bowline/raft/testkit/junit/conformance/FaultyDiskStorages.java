@@ -16,7 +16,7 @@ import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.RaftStorage.DiskSpaceListener;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
-import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.segmented.SegmentedStorage;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -11,7 +11,7 @@ import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.StorageProvider;
-import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.segmented.SegmentedStorage;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.junit.conformance;
 
 import io.bowline.raft.storage.StorageOptions;
-import io.bowline.raft.storage.directory.SegmentedStorage;
+import io.bowline.raft.storage.segmented.SegmentedStorage;
 import java.nio.file.Path;
 
 /** Tests the default storage, with small segments so that the tests cross segment boundaries. */

@@ -10,9 +10,9 @@ import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.Identity;
+import io.bowline.raft.storage.directory.DirectoryInspector;
 import io.bowline.raft.storage.directory.HostRenewal;
 import io.bowline.raft.storage.directory.Renewal;
-import io.bowline.raft.storage.directory.SegmentedStorage;
 import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import io.bowline.raft.systemtests.disaster.StoredReplica.Block;
@@ -112,7 +112,7 @@ final class Damage {
       identity = SharedLogInspection.open(new FileDisk(), log).group(GroupId.of(group)).identity();
       snapshots = snapshots.resolve(identity.incarnation().toString());
     } else {
-      identity = SegmentedStorage.identityOf(log);
+      identity = DirectoryInspector.identityOf(log);
     }
     if (identity.founding().id() != null) {
       new SnapshotFiles(new FileDisk(), snapshots, 0)

@@ -1,0 +1,5 @@
+/** Codecs for JSON and protobuf. {@code ProtobufCodec} needs your own protobuf-java. */
+@NullMarked
+package io.bowline.raft.codec;
+
+import org.jspecify.annotations.NullMarked;

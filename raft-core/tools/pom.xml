@@ -1,0 +1,32 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <parent><groupId>io.bowline</groupId><artifactId>bowline-parent</artifactId><version>0.1.0-SNAPSHOT</version><relativePath>../../pom.xml</relativePath></parent>
+  <artifactId>raft-tools</artifactId>
+  <name>Bowline :: tools</name>
+  <description>The offline tools: inspection, restore, import, the archive and disaster recovery.</description>
+  <properties>
+    <test.useModulePath>false</test.useModulePath>
+    <forkCount>${test.forks}</forkCount>
+  </properties>
+  <dependencies>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-storage</artifactId></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-support</artifactId></dependency>
+    <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
+    <dependency><groupId>org.jspecify</groupId><artifactId>jspecify</artifactId></dependency>
+    <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><scope>test</scope></dependency>
+    <dependency><groupId>ch.qos.logback</groupId><artifactId>logback-classic</artifactId><scope>test</scope></dependency>
+  </dependencies>
+  <build>
+    <testResources>
+      <testResource><directory>src/test/resources</directory></testResource>
+      <testResource><directory>../test-fixtures/src/test/resources</directory></testResource>
+    </testResources>
+    <plugins>
+      <plugin><groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId>
+        <executions><execution><goals><goal>add-test-source</goal></goals>
+          <configuration><sources><source>../test-fixtures/src/test/java</source></sources></configuration></execution></executions></plugin>
+    </plugins>
+  </build>
+</project>
