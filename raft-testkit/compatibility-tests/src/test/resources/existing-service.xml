@@ -12,6 +12,7 @@
   <dependencies>
     <!-- First, so that its dependencies would win if it had any on gRPC. -->
     <dependency><groupId>io.bowline</groupId><artifactId>raft-grpc-transport-shaded</artifactId></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-codecs</artifactId></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-netty-shaded</artifactId><version>1.53.0</version></dependency>
     <dependency><groupId>io.grpc</groupId><artifactId>grpc-services</artifactId><version>1.53.0</version></dependency>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>3.20.3</version></dependency>

@@ -198,7 +198,13 @@ class ExtensionsPageTest {
     for (String root :
         List.of(
             "raft-core/protocol/src/test/java",
+            "raft-core/support/src/test/java",
+            "raft-core/storage/src/test/java",
+            "raft-core/client/src/test/java",
+            "raft-core/tools/src/test/java",
             "raft-core/src/test/java",
+            "raft-core/codecs/src/test/java",
+            "raft-core/telemetry/src/test/java",
             "raft-grpc-transport/src/test/java",
             "raft-grpc-transport/spring-boot-starter/src/test/java",
             "raft-testkit/src/test/java",

@@ -14,7 +14,6 @@ import io.bowline.raft.runtime.log.TailCacheTest;
 import io.bowline.raft.runtime.request.AdmissionControl;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jetbrains.lincheck.Lincheck;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -73,13 +72,6 @@ class MailboxLincheckTest {
     public void onFailure(Throwable cause) {
       throw new AssertionError(cause);
     }
-  }
-
-  /** Lincheck reads private fields by reflection. */
-  @BeforeAll
-  static void openPackages() {
-    Module own = MailboxLincheckTest.class.getModule();
-    own.getPackages().forEach(name -> own.addOpens(name, Lincheck.class.getModule()));
   }
 
   @Test

@@ -13,10 +13,6 @@ import org.slf4j.LoggerFactory;
 
 /** Captures the library's log messages, formatted as {@code %level %msg}, until it is closed. */
 public final class LogCapture implements AutoCloseable {
-  static {
-    readLogback();
-  }
-
   private final Logger logger = (Logger) LoggerFactory.getLogger("io.bowline");
   private final ListAppender<ILoggingEvent> appender = new ListAppender<>();
   final List<ILoggingEvent> events = new CopyOnWriteArrayList<>();
@@ -25,13 +21,6 @@ public final class LogCapture implements AutoCloseable {
     appender.list = events;
     appender.start();
     logger.addAppender(appender);
-  }
-
-  /** Lets the test read Logback, which the library's module descriptor does not require. */
-  private static void readLogback() {
-    ModuleLayer.boot().modules().stream()
-        .filter(module -> module.getName().startsWith("ch.qos.logback"))
-        .forEach(LogCapture.class.getModule()::addReads);
   }
 
   /** Returns the captured lines that contain the text. */

@@ -45,19 +45,6 @@ class ArchitectureTest {
           .resideInAnyPackage(
               RAFT + ".core..", RAFT + ".runtime..", RAFT + ".storage..", RAFT + ".testkit..");
 
-  @ArchTest
-  static final ArchRule otherPackagesDoNotUseGrpc =
-      noClasses()
-          .that()
-          .resideInAPackage("io.bowline..")
-          .and()
-          .resideOutsideOfPackage(RAFT + ".grpc..")
-          .and()
-          .doNotHaveSimpleName("ProtobufCodec") // Encodes the application's own messages.
-          .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage(RAFT + ".grpc..", "io.grpc..", "com.google..");
-
   /**
    * Confines Netty to a few classes, so that an application can use a different Netty alongside.
    */
@@ -73,42 +60,6 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat()
           .resideInAPackage("io.grpc.netty..");
-
-  /** Micrometer is optional, so only its own package may depend on it. */
-  @ArchTest
-  static final ArchRule onePackageNeedsMicrometer =
-      noClasses()
-          .that()
-          .resideOutsideOfPackage(RAFT + ".micrometer")
-          .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage("io.micrometer..", RAFT + ".micrometer");
-
-  /** OpenTelemetry is optional, so only its own package may depend on it. */
-  @ArchTest
-  static final ArchRule onePackageNeedsOpenTelemetry =
-      noClasses()
-          .that()
-          .resideOutsideOfPackage(RAFT + ".opentelemetry")
-          .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage("io.opentelemetry..", RAFT + ".opentelemetry");
-
-  /** A host with another transport can publish metrics without gRPC on the class path. */
-  @ArchTest
-  static final ArchRule micrometerBinderDoesNotUseGrpc =
-      classes()
-          .that()
-          .resideInAPackage(RAFT + ".micrometer")
-          .should()
-          .onlyDependOnClassesThat()
-          .resideInAnyPackage(
-              "java..",
-              "org.jspecify..",
-              "io.micrometer.core.instrument..",
-              RAFT,
-              RAFT + ".model",
-              RAFT + ".micrometer");
 
   @ArchTest
   static void internalPackagesDependInOneDirection(JavaClasses classes) {

@@ -2,6 +2,7 @@ package io.bowline.raft.runtime.apply;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Member;
@@ -20,7 +21,7 @@ import io.bowline.raft.runtime.request.CompletionBatch;
 import io.bowline.raft.runtime.session.SessionTable;
 import io.bowline.raft.runtime.session.SessionTableTest;
 import io.bowline.raft.runtime.state.Applier;
-import java.lang.reflect.Method;
+import java.lang.management.ManagementFactory;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -112,21 +113,14 @@ class ApplyCursorTest {
     for (int i = 0; i < 2 && cursor.next(); i++) { // The first commands load classes.
       cursor.reply(reply);
     }
-    // Uses reflection because this module does not read jdk.management.
-    Object threads =
-        Class.forName("java.lang.management.ManagementFactory")
-            .getMethod("getThreadMXBean")
-            .invoke(null);
-    Method allocatedBytes =
-        Class.forName("com.sun.management.ThreadMXBean")
-            .getMethod("getCurrentThreadAllocatedBytes");
+    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
-    long before = (long) allocatedBytes.invoke(threads);
+    long before = threads.getCurrentThreadAllocatedBytes();
     int applied = 0;
     for (; cursor.next(); applied++) {
       cursor.reply(reply);
     }
-    long allocated = (long) allocatedBytes.invoke(threads) - before;
+    long allocated = threads.getCurrentThreadAllocatedBytes() - before;
 
     assertThat(applied).isEqualTo(count - 2);
     // One Payload takes 24 bytes, or 32 without compressed pointers.

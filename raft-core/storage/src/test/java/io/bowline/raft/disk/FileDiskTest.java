@@ -10,7 +10,6 @@ import io.bowline.raft.storage.directory.StorageFixture;
 import io.bowline.raft.storage.segmented.SegmentedStorage;
 import java.io.BufferedReader;
 import java.io.Closeable;
-import java.io.File;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.ManagementFactory;
@@ -38,12 +37,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests positional I/O, directory operations and locks on the real file system. */
 class FileDiskTest {
   private static final int PAGE = 4096;
-  private static final String CLASSES =
-      String.join(
-          File.pathSeparator,
-          System.getProperty("java.class.path"),
-          "target/classes",
-          "target/test-classes");
 
   @TempDir Path directory;
   private final FileDisk disk = new FileDisk();
@@ -337,7 +330,8 @@ class FileDiskTest {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of(options));
-    command.addAll(List.of("-XX:TieredStopAtLevel=1", "-cp", CLASSES));
+    command.addAll(
+        List.of("-XX:TieredStopAtLevel=1", "-cp", System.getProperty("java.class.path")));
     command.addAll(List.of(LockHolder.class.getName(), file.toString()));
     return new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
   }

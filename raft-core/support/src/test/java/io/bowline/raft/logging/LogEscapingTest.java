@@ -33,10 +33,6 @@ class LogEscapingTest {
 
   @Test
   void escapesKeyValuePairsForStructuredBackends() {
-    // The library's module descriptor does not require Logback.
-    ModuleLayer.boot().modules().stream()
-        .filter(module -> module.getName().startsWith("ch.qos.logback"))
-        .forEach(getClass().getModule()::addReads);
     LoggerContext logback = new LoggerContext();
     ListAppender<ILoggingEvent> appender = new ListAppender<>();
     appender.start();

@@ -1,7 +1,6 @@
 /**
  * Publishes a host's metrics to a Micrometer registry through {@code MicrometerMetrics}. Micrometer
- * is optional, so add {@code io.micrometer:micrometer-core} to your own dependencies. This package
- * does not need gRPC.
+ * is optional, so add {@code io.micrometer:micrometer-core} to your own dependencies.
  */
 @NullMarked
 package io.bowline.raft.micrometer;

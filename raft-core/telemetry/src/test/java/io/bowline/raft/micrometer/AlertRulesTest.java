@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 @Timeout(60)
 class AlertRulesTest {
-  private static final Path OPERATIONS = Path.of("..", "docs", "operations");
+  private static final Path OPERATIONS = Path.of("../../docs/operations");
   private static final Path CASES = Path.of("src/test/resources/alerts-test.yml");
 
   @TempDir Path directory;

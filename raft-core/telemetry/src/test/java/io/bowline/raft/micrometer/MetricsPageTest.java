@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * agree.
  */
 class MetricsPageTest {
-  private static final Path OPERATIONS = Path.of("..", "docs", "operations");
+  private static final Path OPERATIONS = Path.of("../../docs/operations");
 
   private static Stream<String> findMatches(String regex, Path file) {
     try {
@@ -43,8 +43,7 @@ class MetricsPageTest {
 
   @Test
   void everyMetricHasDescription() throws IOException {
-    try (Stream<Path> sources =
-        Files.walk(Path.of("..", "raft-core/src/main/java/io/bowline/raft/runtime"))) {
+    try (Stream<Path> sources = Files.walk(Path.of("../src/main/java/io/bowline/raft/runtime"))) {
       Set<String> emitted =
           sources
               .filter(Files::isRegularFile)

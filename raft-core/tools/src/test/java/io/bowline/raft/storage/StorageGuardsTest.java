@@ -26,7 +26,6 @@ import io.bowline.raft.storage.segmented.SegmentedStorage;
 import io.bowline.raft.storage.shared.SharedLog;
 import io.bowline.raft.storage.snapshot.Snapshots;
 import java.io.BufferedReader;
-import java.io.File;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -416,17 +415,13 @@ class StorageGuardsTest {
   /** Creates the directory, and returns once another process has opened it and run the action. */
   private Process startHolder(Layout layout, String action) throws IOException {
     createAndClose(layout);
-    List<String> classPath =
-        Stream.of(FileDisk.class, NodeId.class, Holder.class, org.slf4j.Logger.class)
-            .map(type -> type.getProtectionDomain().getCodeSource().getLocation().getPath())
-            .toList();
     Process holder =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-XX:TieredStopAtLevel=1",
                 "--enable-native-access=ALL-UNNAMED",
                 "-cp",
-                String.join(File.pathSeparator, classPath),
+                System.getProperty("java.class.path"),
                 Holder.class.getName(),
                 directory.toString(),
                 layout.name(),

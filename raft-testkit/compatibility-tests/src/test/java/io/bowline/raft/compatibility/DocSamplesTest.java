@@ -157,7 +157,7 @@ class DocSamplesTest {
     "raft-core, DirectorySnapshot",
     "raft-core, RaftHost",
     "raft-core, StateMachine",
-    "raft-core, client/RaftClient",
+    "raft-core/client, client/RaftClient",
     "raft-core/rocksdb, rocksdb/RocksConfig",
     "raft-core/rocksdb, rocksdb/RocksService",
     "raft-grpc-transport, grpc/LocalCluster",

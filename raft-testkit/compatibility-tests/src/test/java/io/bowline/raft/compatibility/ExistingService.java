@@ -1,12 +1,12 @@
 package io.bowline.raft.compatibility;
 
-import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.StateMachine;
+import io.bowline.raft.codec.ProtobufCodec;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.grpc.Tls;
 import io.bowline.raft.grpc.WireCodec;
@@ -26,9 +26,7 @@ import io.grpc.health.v1.HealthGrpc;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.protobuf.services.HealthStatusManager;
 import java.io.BufferedReader;
-import java.io.IOException;
 import java.io.InputStreamReader;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -45,6 +43,7 @@ import java.util.logging.Logger;
  */
 final class ExistingService implements StateMachine<Struct, Struct> {
   static final String CLUSTER = "test";
+  static final Codec<Struct> CODEC = ProtobufCodec.of(Struct.parser());
 
   private Struct state = Struct.getDefaultInstance();
 
@@ -59,29 +58,6 @@ final class ExistingService implements StateMachine<Struct, Struct> {
   @Override
   public Struct query(Struct unused) {
     return state;
-  }
-
-  /** The manual quotes this replacement of {@code ProtobufCodec}. */
-  static Codec<Struct> codec() {
-    return Codec.of(
-        message -> {
-          byte[] bytes = new byte[message.getSerializedSize()];
-          CodedOutputStream out = CodedOutputStream.newInstance(bytes);
-          out.useDeterministicSerialization(); // Sorts the keys of maps.
-          try {
-            message.writeTo(out);
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
-          }
-          return bytes;
-        },
-        bytes -> {
-          try {
-            return Struct.parseFrom(bytes);
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
-          }
-        });
   }
 
   /** Returns a message whose map has these keys, in this order. */
@@ -116,11 +92,11 @@ final class ExistingService implements StateMachine<Struct, Struct> {
     return GrpcTransport.builder().tls(tls).listen(address).build();
   }
 
-  static RaftNode<Struct, Struct> bootstrap(
-      RaftHost host, Codec<Struct> codec, Path directory, String members) throws Exception {
+  static RaftNode<Struct, Struct> bootstrap(RaftHost host, Path directory, String members)
+      throws Exception {
     return host.group(GroupId.of("main"), new ExistingService())
-        .commands(codec)
-        .replies(codec)
+        .commands(CODEC)
+        .replies(CODEC)
         .directory(directory.resolve(host.node().value()))
         .bootstrap(Membership.parse(members));
   }
@@ -134,7 +110,7 @@ final class ExistingService implements StateMachine<Struct, Struct> {
     try (RaftHost host = openHost("n3", secureTransport(Path.of(args[0]), args[1]));
         RaftHost plaintextHost = openHost("n4", plaintext);
         var client =
-            bootstrap(host, codec(), Path.of(args[2]), args[3])
+            bootstrap(host, Path.of(args[2]), args[3])
                 .clientBuilder()
                 .timeout(Duration.ofMinutes(1))
                 .open()) {
@@ -145,7 +121,7 @@ final class ExistingService implements StateMachine<Struct, Struct> {
               case "write" ->
                   HexFormat.of()
                       .formatHex(
-                          codec().encode(client.submitAndWait(fields("b", "a")).orElseThrow()));
+                          CODEC.encode(client.submitAndWait(fields("b", "a")).orElseThrow()));
               case "own health" -> health("127.0.0.1:" + own.getPort());
               case "host health" -> health(plaintextHost.address());
               case "wire" -> wireBytes();

@@ -6,13 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.contentOf;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.google.protobuf.Struct;
 import io.bowline.raft.RaftHost;
-import io.bowline.raft.codec.ProtobufCodec;
 import io.bowline.raft.fixtures.NodeProcess;
 import io.bowline.raft.fixtures.OpenSslCa;
 import io.bowline.raft.fixtures.Ports;
-import io.bowline.raft.model.Codec;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -78,7 +75,13 @@ class InstallTest {
   @ValueSource(
       strings = {
         "raft-protocol",
+        "raft-support",
+        "raft-storage",
+        "raft-client",
+        "raft-tools",
         "raft-core",
+        "raft-codecs",
+        "raft-telemetry",
         "raft-grpc-transport",
         "raft-grpc-transport-shaded",
         "raft-testkit",
@@ -126,10 +129,15 @@ class InstallTest {
         .contains("Tests run: 5, Failures: 0, Errors: 0, Skipped: 0");
     assertThat(project.resolve("target/dependency").toFile().list())
         .filteredOn(name -> name.startsWith("raft-"))
-        .containsExactlyInAnyOrder(
-            "raft-protocol-" + VERSION + ".jar",
-            "raft-core-" + VERSION + ".jar",
-            "raft-grpc-transport-" + VERSION + ".jar");
+        .containsExactlyInAnyOrderElementsOf(coreJarsAnd("grpc-transport"));
+  }
+
+  /** Returns the names of the jars that raft-core brings, and of those of further modules. */
+  private static List<String> coreJarsAnd(String... others) {
+    return Stream.concat(
+            Stream.of("protocol", "support", "storage", "client", "core"), Stream.of(others))
+        .map(module -> "raft-" + module + "-" + VERSION + ".jar")
+        .toList();
   }
 
   @Test
@@ -228,13 +236,12 @@ class InstallTest {
     command.addAll(List.of(ExistingService.class.getName(), ca.issue("node/n3").toString()));
     command.addAll(List.of(addresses.get(2), directory.toString(), members));
     Path log = directory.resolve("service.log");
-    Codec<Struct> codec = ProtobufCodec.of(Struct.parser());
 
     try (NodeProcess service = NodeProcess.start(command, log);
         RaftHost n1 = openHost("n1", secureTransport(ca.issue("node/n1"), addresses.get(0)));
         RaftHost n2 = openHost("n2", secureTransport(ca.issue("node/n2"), addresses.get(1)))) {
-      ExistingService.bootstrap(n1, codec, directory, members);
-      ExistingService.bootstrap(n2, codec, directory, members);
+      ExistingService.bootstrap(n1, directory, members);
+      ExistingService.bootstrap(n2, directory, members);
       UnaryOperator<String> ask =
           request ->
               service
@@ -242,7 +249,9 @@ class InstallTest {
                   .orElseThrow(() -> new AssertionError(contentOf(log.toFile())));
 
       assertThat(ask.apply("write"))
-          .isEqualTo(HexFormat.of().formatHex(codec.encode(ExistingService.fields("a", "b"))));
+          .isEqualTo(
+              HexFormat.of()
+                  .formatHex(ExistingService.CODEC.encode(ExistingService.fields("a", "b"))));
       assertThat(ask.apply("own health")).isEqualTo("SERVING");
       assertThat(ask.apply("host health")).isEqualTo("SERVING");
       assertThat(ask.apply("wire")).isEqualTo(ExistingService.wireBytes());
@@ -277,10 +286,7 @@ class InstallTest {
     assertThat(libraries.toFile().list())
         .contains("grpc-api-1.53.0.jar", "protobuf-java-3.20.3.jar", "slf4j-api-1.7.36.jar")
         .filteredOn(name -> name.startsWith("raft-"))
-        .containsExactlyInAnyOrder(
-            "raft-protocol-" + VERSION + ".jar",
-            "raft-core-" + VERSION + ".jar",
-            shadedTransport().getFileName().toString());
+        .containsExactlyInAnyOrderElementsOf(coreJarsAnd("grpc-transport-shaded", "codecs"));
     return Path.of("target/test-classes").toAbsolutePath() + File.pathSeparator + libraries + "/*";
   }
 

@@ -46,7 +46,8 @@ class ReleasedManualTest {
           "raft-examples/spring-boot-service/src/main/java/io/bowline/raft/examples/seats/SeatsApi.java",
           "raft-grpc-transport/src/test/java/io/bowline/raft/grpc/Stock.java",
           "raft-testkit/compatibility-tests/src/test/java/com/example/bank",
-          "raft-testkit/compatibility-tests/src/test/java/com/example/wallet/declared");
+          "raft-testkit/compatibility-tests/src/test/java/com/example/wallet/declared",
+          "raft-testkit/compatibility-tests/src/test/java/io/bowline/raft/compatibility/ExistingService.java");
 
   /** These tests check pages, or the texts of messages, which no release promises to keep. */
   private static final String TESTS_OF_TEXTS =

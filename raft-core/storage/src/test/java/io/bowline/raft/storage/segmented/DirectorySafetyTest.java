@@ -21,7 +21,6 @@ import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.directory.Entries;
 import io.bowline.raft.storage.directory.StorageFixture;
 import java.io.BufferedReader;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -66,18 +65,11 @@ class DirectorySafetyTest {
   }
 
   private Process startHolder() throws IOException {
-    String classPath =
-        Stream.of(FileDisk.class, NodeId.class, DirectoryHolder.class, org.slf4j.Logger.class)
-            .map(type ->
-                new File(type.getProtectionDomain().getCodeSource().getLocation().getPath()))
-            .map(File::toString)
-            .reduce((a, b) -> a + File.pathSeparator + b)
-            .orElseThrow();
     return new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-XX:TieredStopAtLevel=1",
             "-cp",
-            classPath,
+            System.getProperty("java.class.path"),
             DirectoryHolder.class.getName(),
             directory.toString())
         .redirectError(ProcessBuilder.Redirect.INHERIT)

@@ -10,9 +10,11 @@ import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.bowline.raft.RaftHost;
+import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.examples.plugins.transport.TcpNetwork;
 import io.bowline.raft.grpc.WireCodec;
 import io.bowline.raft.protocol.Message;
+import io.bowline.raft.storage.RaftStorage;
 import java.lang.module.ModuleFinder;
 import java.net.URISyntaxException;
 import java.nio.file.Path;
@@ -27,7 +29,13 @@ class PluginsArchitectureTest {
   @Test
   void usesOnlyExportedPackagesAndWireCodec() throws URISyntaxException {
     String[] exported =
-        ModuleFinder.of(locationOf(RaftHost.class), locationOf(Message.class)).findAll().stream()
+        ModuleFinder.of(
+                locationOf(RaftHost.class),
+                locationOf(RaftClient.class),
+                locationOf(RaftStorage.class),
+                locationOf(Message.class))
+            .findAll()
+            .stream()
             .flatMap(module -> module.descriptor().exports().stream())
             .filter(export -> !export.isQualified())
             .map(export -> export.source())
