@@ -125,19 +125,20 @@ final class BackupJob {
   }
 
   private void onSnapshotOutcome(SnapshotOutcome outcome) {
-    if (outcome instanceof SnapshotOutcome.NotTaken failure) {
-      if (failure.reason() == SnapshotOutcome.Reason.FAILED
-          || failure.reason() == SnapshotOutcome.Reason.DISK_FULL) {
-        environment.guard().failures().record(Work.BACKUP, failure.detail());
+    switch (outcome) {
+      case SnapshotOutcome.NotTaken failure -> {
+        if (failure.reason() == SnapshotOutcome.Reason.FAILED
+            || failure.reason() == SnapshotOutcome.Reason.DISK_FULL) {
+          environment.guard().failures().record(Work.BACKUP, failure.detail());
+        }
+        complete(
+            new NotWritten(
+                failure.reason() == SnapshotOutcome.Reason.IN_PROGRESS
+                    ? Reason.IN_PROGRESS
+                    : Reason.NO_SNAPSHOT,
+                "no snapshot could be taken (" + failure.reason() + "): " + failure.detail()));
       }
-      complete(
-          new NotWritten(
-              failure.reason() == SnapshotOutcome.Reason.IN_PROGRESS
-                  ? Reason.IN_PROGRESS
-                  : Reason.NO_SNAPSHOT,
-              "no snapshot could be taken (" + failure.reason() + "): " + failure.detail()));
-    } else {
-      startWriting(((SnapshotOutcome.Taken) outcome).index());
+      case SnapshotOutcome.Taken taken -> startWriting(taken.index());
     }
   }
 
@@ -234,10 +235,11 @@ final class BackupJob {
       open = reader;
     }
     // A failed sink or a timeout is the caller's concern, and says nothing about this replica.
-    if (outcome instanceof BackupOutcome.Written) {
-      environment.guard().failures().clear(Work.BACKUP);
-    } else if (outcome instanceof NotWritten failure && failure.reason() == Reason.UNREADABLE) {
-      environment.guard().failures().record(Work.BACKUP, failure.detail());
+    switch (outcome) {
+      case BackupOutcome.Written _ -> environment.guard().failures().clear(Work.BACKUP);
+      case NotWritten failure when failure.reason() == Reason.UNREADABLE ->
+          environment.guard().failures().record(Work.BACKUP, failure.detail());
+      case NotWritten _ -> {}
     }
     try {
       if (open != null) {

@@ -224,20 +224,37 @@ final class NodeLoop extends Actor {
    * collected here, and are submitted together at the end of the iteration.
    */
   private long dispatch(Mailbox.Item item) {
-    if (item instanceof Mailbox.Proposals batch) {
-      proposals.add(batch.proposals());
-      return batch.bytes();
-    } else if (item instanceof Mailbox.Received received) {
-      receive(received);
-      return received.entryBytes();
-    } else if (item instanceof Mailbox.Queries batch) {
-      reads.add(batch.queries());
-    } else if (item instanceof Mailbox.Task task) {
-      task.task().run();
-    } else if (item instanceof Mailbox.Admin admin) {
-      stepIfPresent(adminRequests.start(admin.request(), core != null, this::status));
-    } else if (stoppedBecause == null) {
-      handleInternal(item);
+    switch (item) {
+      case Mailbox.Proposals batch -> {
+        proposals.add(batch.proposals());
+        return batch.bytes();
+      }
+      case Mailbox.Received received -> {
+        receive(received);
+        return received.entryBytes();
+      }
+      case Mailbox.Queries batch -> reads.add(batch.queries());
+      case Mailbox.Task task -> task.task().run();
+      case Mailbox.Admin admin ->
+          stepIfPresent(adminRequests.start(admin.request(), core != null, this::status));
+      // The remaining items come from this node's other stages, and a stopped node drops them.
+      case Mailbox.Item _ when stoppedBecause != null -> {}
+      case Mailbox.CoreInput input -> stepOrDefer(input.input());
+      case Mailbox.DiskSpace space -> {
+        stepOrDefer(new Input.DiskSpace(space.available()));
+        health.setDiskSpaceAvailable(space.available());
+      }
+      case Mailbox.Close close -> {
+        if (lifecycle.beginGracefulClose(close.deadlineNanos())) {
+          step(new Input.Transfer(AdminRequests.NO_TICKET, null));
+        }
+      }
+      case Mailbox.Transfer transfer ->
+          stepIfPresent(core == null ? null : core.runner().complete(transfer.result()));
+      case Mailbox.WriteFailed failed -> {
+        step(new Input.WriteFailed(failed.write()));
+        haltAfterFailedWrite(failed.cause());
+      }
     }
     return 0;
   }
@@ -267,25 +284,6 @@ final class NodeLoop extends Actor {
       now = environment.nanoTime();
     }
     step(new Input.Receive(message, received.sender()), payload);
-  }
-
-  /** Handles an item from one of this node's other stages. */
-  private void handleInternal(Mailbox.Item item) {
-    if (item instanceof Mailbox.CoreInput input) {
-      stepOrDefer(input.input());
-    } else if (item instanceof Mailbox.DiskSpace space) {
-      stepOrDefer(new Input.DiskSpace(space.available()));
-      health.setDiskSpaceAvailable(space.available());
-    } else if (item instanceof Mailbox.Close close) {
-      if (lifecycle.beginGracefulClose(close.deadlineNanos())) {
-        step(new Input.Transfer(AdminRequests.NO_TICKET, null));
-      }
-    } else if (core != null && item instanceof Mailbox.Transfer transfer) {
-      stepIfPresent(core.runner().complete(transfer.result()));
-    } else if (item instanceof Mailbox.WriteFailed failed) {
-      step(new Input.WriteFailed(failed.write()));
-      haltAfterFailedWrite(failed.cause());
-    }
   }
 
   private boolean shouldLinger() {

@@ -108,11 +108,11 @@ public final class StateHashCall {
 
   /** The hasher refuses an accepted request as invalid only if the state cannot be read. */
   private void trackFailure(Outcome<StateHash> done) {
-    if (done instanceof Outcome.Committed) {
-      runtime.guard().failures().clear(Work.COMPARISON);
-    } else if (done instanceof Outcome.NotCommitted<StateHash> refused
-        && refused.refusal() instanceof Refusal.Invalid invalid) {
-      runtime.guard().failures().record(Work.COMPARISON, invalid.toString());
+    switch (done) {
+      case Outcome.Committed<StateHash> _ -> runtime.guard().failures().clear(Work.COMPARISON);
+      case Outcome.NotCommitted<StateHash>(Refusal.Invalid invalid, _) ->
+          runtime.guard().failures().record(Work.COMPARISON, invalid.toString());
+      case Outcome.NotCommitted<StateHash> _, Outcome.Unknown<StateHash> _ -> {}
     }
   }
 

@@ -318,12 +318,13 @@ final class RequestDispatcher {
       router.closeAll();
     } else if (call.kind == PendingCall.Kind.HANDSHAKE) {
       onHandshakeReply(link, reply, batch);
-    } else if (reply instanceof ClientReply.Done done) {
-      onDone(link, call, done, batch);
-    } else if (reply instanceof ClientReply.Refused refused) {
-      onRefused(link, call, refused, batch);
-    } else if (reply instanceof ClientReply.Unknown unknown) {
-      onUnknown(link, call, unknown, batch);
+    } else {
+      switch (reply) {
+        case ClientReply.Done done -> onDone(link, call, done, batch);
+        case ClientReply.Refused refused -> onRefused(link, call, refused, batch);
+        case ClientReply.Unknown unknown -> onUnknown(link, call, unknown, batch);
+        case ClientReply.Founded _, ClientReply.Members _ -> {} // neither answers a call
+      }
     }
   }
 

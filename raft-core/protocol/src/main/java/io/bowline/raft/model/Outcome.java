@@ -51,12 +51,11 @@ public sealed interface Outcome<R> {
    * @throws OutcomeException unless this is {@link Committed}
    */
   default R orElseThrow() {
-    if (this instanceof Committed<R> committed) {
-      return committed.reply();
-    }
-    throw this instanceof NotCommitted<R> refused
-        ? new OutcomeException(refused)
-        : new OutcomeException((Unknown<R>) this);
+    return switch (this) {
+      case Committed<R> committed -> committed.reply();
+      case NotCommitted<R> refused -> throw new OutcomeException(refused);
+      case Unknown<R> unknown -> throw new OutcomeException(unknown);
+    };
   }
 
   /** Returns the reply, or throws the exception that {@code failure} creates from this outcome. */
@@ -82,13 +81,12 @@ public sealed interface Outcome<R> {
 
   /** Converts the reply, if there is one. The case and its other components stay the same. */
   default <S> Outcome<S> map(Function<? super R, ? extends S> mapper) {
-    if (this instanceof Committed<R> committed) {
-      return new Committed<>(
-          committed.founding(), committed.index(), mapper.apply(committed.reply()));
-    }
-    return this instanceof NotCommitted<R> refused
-        ? new NotCommitted<>(refused.refusal(), refused.leader())
-        : new Unknown<>(((Unknown<R>) this).reason());
+    return switch (this) {
+      case Committed<R> committed ->
+          new Committed<>(committed.founding(), committed.index(), mapper.apply(committed.reply()));
+      case NotCommitted<R> refused -> new NotCommitted<>(refused.refusal(), refused.leader());
+      case Unknown<R> unknown -> new Unknown<>(unknown.reason());
+    };
   }
 
   /** Calls the one function that matches this case, and returns its result. */
@@ -96,11 +94,10 @@ public sealed interface Outcome<R> {
       Function<? super R, ? extends T> onReply,
       Function<? super Refusal, ? extends T> onRefusal,
       Function<? super String, ? extends T> onUnknown) {
-    if (this instanceof Committed<R> committed) {
-      return onReply.apply(committed.reply());
-    }
-    return this instanceof NotCommitted<R> refused
-        ? onRefusal.apply(refused.refusal())
-        : onUnknown.apply(((Unknown<R>) this).reason());
+    return switch (this) {
+      case Committed<R> committed -> onReply.apply(committed.reply());
+      case NotCommitted<R> refused -> onRefusal.apply(refused.refusal());
+      case Unknown<R> unknown -> onUnknown.apply(unknown.reason());
+    };
   }
 }

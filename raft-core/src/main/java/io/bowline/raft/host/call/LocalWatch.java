@@ -114,19 +114,21 @@ public final class LocalWatch<A> {
   }
 
   private void onRead(Outcome<Optional<A>> read) {
-    if (read instanceof Outcome.Committed<Optional<A>> done) {
-      Refusal refusal = notRegistered;
-      if (done.reply().isPresent()) {
-        finish(done.map(Optional::get));
-      } else if (refusal == null) {
-        nextMode = ReadMode.atLeast(done);
-        sleep(waitLeftNanos());
-      } else {
-        runtime.refusals().count(refusal);
-        onRefused(refusal);
+    switch (read) {
+      case Outcome.Committed<Optional<A>> done -> {
+        Refusal refusal = notRegistered;
+        if (done.reply().isPresent()) {
+          finish(done.map(Optional::get));
+        } else if (refusal == null) {
+          nextMode = ReadMode.atLeast(done);
+          sleep(waitLeftNanos());
+        } else {
+          runtime.refusals().count(refusal);
+          onRefused(refusal);
+        }
       }
-    } else if (read instanceof Outcome.NotCommitted<Optional<A>> refused) {
-      onRefused(refused.refusal());
+      case Outcome.NotCommitted<Optional<A>> refused -> onRefused(refused.refusal());
+      case Outcome.Unknown<Optional<A>> _ -> {} // a local read never ends this way
     }
   }
 

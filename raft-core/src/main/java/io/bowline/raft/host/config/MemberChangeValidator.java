@@ -32,17 +32,23 @@ public final class MemberChangeValidator {
   }
 
   private static void check(MemberChange change, Problems problems) {
-    if (change instanceof MemberChange.AddVoter add) {
-      checkIdAndAddress(add.id(), add.address(), problems);
-    } else if (change instanceof MemberChange.AddLearner add) {
-      checkIdAndAddress(add.id(), add.address(), problems);
-    } else if (change instanceof MemberChange.Replace replace) {
-      problems.given("old", replace.old(), "pass the ID of the member to replace");
-      checkIdAndAddress(replace.id(), replace.address(), problems);
-    } else if (change instanceof MemberChange.Move move) {
-      checkIdAndAddress(move.id(), move.address(), problems);
-    } else if (change instanceof MemberChange.Settings to) {
-      problems.given("settings", to.settings(), "pass the new group settings");
+    switch (change) {
+      case MemberChange.AddVoter add -> checkIdAndAddress(add.id(), add.address(), problems);
+      case MemberChange.AddLearner add -> checkIdAndAddress(add.id(), add.address(), problems);
+      case MemberChange.Replace replace -> {
+        problems.given("old", replace.old(), "pass the ID of the member to replace");
+        checkIdAndAddress(replace.id(), replace.address(), problems);
+      }
+      case MemberChange.Move move -> checkIdAndAddress(move.id(), move.address(), problems);
+      case MemberChange.Settings to ->
+          problems.given("settings", to.settings(), "pass the new group settings");
+      case MemberChange.Promote _,
+          MemberChange.Demote _,
+          MemberChange.Remove _,
+          MemberChange.RemoveLearner _,
+          MemberChange.Describe _,
+          MemberChange.RaiseFeatureLevel _,
+          MemberChange.RaiseApplicationLevel _ -> {}
     }
   }
 

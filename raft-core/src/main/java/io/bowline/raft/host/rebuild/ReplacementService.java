@@ -205,16 +205,16 @@ public final class ReplacementService {
   }
 
   public void onMessage(NodeId from, HostMessage.Replacement message) {
-    if (message instanceof HostMessage.HostAddress announced) {
-      polls.values().forEach(poll -> poll.addPeer(from, announced.address()));
-    } else if (message instanceof HostMessage.MembershipQuery query) {
-      responder.onQuery(from, query);
-    } else if (message instanceof HostMessage.ReplaceReplica request) {
-      responder.onReplace(from, request);
-    } else if (message instanceof HostMessage.MembershipReport report) {
-      MembershipPoll poll = polls.get(report.nonce().bootId());
-      if (poll != null) {
-        poll.onReport(from, report);
+    switch (message) {
+      case HostMessage.HostAddress announced ->
+          polls.values().forEach(poll -> poll.addPeer(from, announced.address()));
+      case HostMessage.MembershipQuery query -> responder.onQuery(from, query);
+      case HostMessage.ReplaceReplica request -> responder.onReplace(from, request);
+      case HostMessage.MembershipReport report -> {
+        MembershipPoll poll = polls.get(report.nonce().bootId());
+        if (poll != null) {
+          poll.onReport(from, report);
+        }
       }
     }
   }

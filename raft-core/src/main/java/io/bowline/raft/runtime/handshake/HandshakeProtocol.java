@@ -289,24 +289,25 @@ final class HandshakeProtocol {
           "handshake message "
               + message.getClass().getSimpleName()
               + " was sent by the wrong end of the connection, which violates the protocol");
-    } else if (message instanceof HandshakeMessage.Hello hello) {
-      onHello(state, hello);
-    } else if (message instanceof HandshakeMessage.Removed removed) {
-      if (removed.directory().equals(bootstrap.state().incarnation())) {
-        listener.onRemoved(removed.index());
+      return;
+    }
+    switch (message) {
+      case HandshakeMessage.Hello hello -> onHello(state, hello);
+      case HandshakeMessage.Removed removed -> {
+        if (removed.directory().equals(bootstrap.state().incarnation())) {
+          listener.onRemoved(removed.index());
+        }
       }
-    } else if (message.number() != state.number) {
-      return; // ignore a late message from an earlier handshake attempt
-    } else if (message instanceof HandshakeMessage.TooOld old) {
-      if (state.remote != null && bootstrap.allowsMessagesWith(state.remote)) {
-        listener.onTooOld(link.peer(), old);
+      // Ignore a late message from an earlier handshake attempt.
+      case HandshakeMessage _ when message.number() != state.number -> {}
+      case HandshakeMessage.TooOld old -> {
+        if (state.remote != null && bootstrap.allowsMessagesWith(state.remote)) {
+          listener.onTooOld(link.peer(), old);
+        }
       }
-    } else if (message instanceof HandshakeMessage.Answer answer) {
-      onAnswer(state, answer);
-    } else if (message instanceof HandshakeMessage.Confirm confirm) {
-      onConfirm(state, confirm);
-    } else {
-      onConfirmed(state);
+      case HandshakeMessage.Answer answer -> onAnswer(state, answer);
+      case HandshakeMessage.Confirm confirm -> onConfirm(state, confirm);
+      case HandshakeMessage.Confirmed _ -> onConfirmed(state);
     }
   }
 

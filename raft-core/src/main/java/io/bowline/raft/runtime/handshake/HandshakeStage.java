@@ -459,7 +459,8 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
             reportFailure(
                 twins.id(),
                 "two replicas with the same node ID are connected: " + twins.addresses());
-        default -> throw new AssertionError("unhandled bootstrap action " + action);
+        case BootstrapEffect.SendHello _, BootstrapEffect.Refuse _ ->
+            throw new AssertionError("HandshakeProtocol performs " + action);
       }
     }
 

@@ -175,22 +175,26 @@ public final class AdminRequests {
    * null if the request was refused instead.
    */
   public @Nullable Input start(Request request, boolean bootstrapped, Supplier<CoreStatus> status) {
-    if (request instanceof Cancel) {
-      cancelQueued.set(false);
-      return new Input.CancelChange();
-    }
-    if (stopReason != null || !bootstrapped) {
-      String reason =
-          stopReason != null ? stopReason : "group bootstrap has not completed on this node";
-      callbacks.execute(() -> request.refuse(reason));
-      return null;
-    }
-    long ticket = ++lastTicket;
-    if (request instanceof Transfer transfer) {
-      transfers.put(ticket, transfer);
-      return new Input.Transfer(ticket, transfer.target());
-    }
-    Change change = (Change) request;
+    return switch (request) {
+      case Cancel _ -> {
+        cancelQueued.set(false);
+        yield new Input.CancelChange();
+      }
+      case Request _ when stopReason != null || !bootstrapped -> {
+        String reason =
+            stopReason != null ? stopReason : "group bootstrap has not completed on this node";
+        callbacks.execute(() -> request.refuse(reason));
+        yield null;
+      }
+      case Transfer transfer -> {
+        transfers.put(++lastTicket, transfer);
+        yield new Input.Transfer(lastTicket, transfer.target());
+      }
+      case Change change -> startChange(change, ++lastTicket, status);
+    };
+  }
+
+  private @Nullable Input startChange(Change change, long ticket, Supplier<CoreStatus> status) {
     MembershipRequest parameters = change.parameters();
     Map<NodeId, String> differing = differences.get();
     if (!differing.isEmpty() && !parameters.force() && raisesLevel(parameters, status.get())) {

@@ -178,21 +178,25 @@ public final class ReadTracker {
       if (query instanceof AppliedIndexWatch watch) {
         long timeout = watch.deadlineNanos - now;
         core.accept(new Input.Watch(register(List.of(watch)), watch.index, watch.reach, timeout));
-      } else if (query.mode instanceof ReadMode.Linearizable) {
-        linearizable.add(query);
-      } else if (query.mode instanceof ReadMode.Lease) {
-        leased.add(query);
-      } else if (query.mode instanceof ReadMode.AtLeast least) {
-        atLeast++;
-        awaitClientIndex(query, least);
-      } else if (query.mode instanceof ReadMode.AtMostOld old) {
-        atMostOld++;
-        if (!tryAwaitFreshIndex(query, old.ageNanos(), now)) {
+        continue;
+      }
+      switch (query.mode) {
+        case ReadMode.Linearizable _ -> linearizable.add(query);
+        case ReadMode.Lease _ -> leased.add(query);
+        case ReadMode.AtLeast least -> {
+          atLeast++;
+          awaitClientIndex(query, least);
+        }
+        case ReadMode.AtMostOld old -> {
+          atMostOld++;
+          if (!tryAwaitFreshIndex(query, old.ageNanos(), now)) {
+            needReadIndex.add(query);
+          }
+        }
+        case ReadMode.AnyMember _ -> {
+          anyMember++;
           needReadIndex.add(query);
         }
-      } else {
-        anyMember++;
-        needReadIndex.add(query);
       }
     }
     metrics.countReads(linearizable.size(), leased.size(), anyMember, atLeast, atMostOld);

@@ -171,14 +171,17 @@ public final class ReplicaRepairer implements ScrubTarget {
   }
 
   private void onSnapshot(SnapshotOutcome outcome, long index) {
-    if (outcome instanceof SnapshotOutcome.Taken taken && taken.index() >= index) {
-      snapshotFailure = null;
-      storage.snapshots().discardBefore(index);
-      discardedIndex = Math.max(discardedIndex, index);
-      writer.compact(index);
-    } else if (outcome instanceof SnapshotOutcome.NotTaken failed
-        && failed.reason() != SnapshotOutcome.Reason.IN_PROGRESS) {
-      snapshotFailure = "its snapshot failed (" + failed.reason() + ")";
+    switch (outcome) {
+      case SnapshotOutcome.Taken taken when taken.index() >= index -> {
+        snapshotFailure = null;
+        storage.snapshots().discardBefore(index);
+        discardedIndex = Math.max(discardedIndex, index);
+        writer.compact(index);
+      }
+      case SnapshotOutcome.NotTaken failed
+          when failed.reason() != SnapshotOutcome.Reason.IN_PROGRESS ->
+          snapshotFailure = "its snapshot failed (" + failed.reason() + ")";
+      case SnapshotOutcome.Taken _, SnapshotOutcome.NotTaken _ -> {} // too old, or in progress
     }
     snapshotPending = false;
   }

@@ -168,27 +168,25 @@ final class AdminConsole {
   }
 
   private static String formatTransfer(TransferOutcome outcome) {
-    if (outcome instanceof TransferOutcome.Done done) {
-      return "done: " + done.leader() + " leads in term " + done.term();
-    } else if (outcome instanceof TransferOutcome.Refused refused) {
-      return "refused " + refused.reason() + ": " + refused.message();
-    }
-    return "unknown: " + ((TransferOutcome.Unknown) outcome).reason();
+    return switch (outcome) {
+      case TransferOutcome.Done done -> "done: " + done.leader() + " leads in term " + done.term();
+      case TransferOutcome.Refused refused ->
+          "refused " + refused.reason() + ": " + refused.message();
+      case TransferOutcome.Unknown unknown -> "unknown: " + unknown.reason();
+    };
   }
 
   private static String format(MembershipOutcome outcome) {
-    if (outcome instanceof MembershipOutcome.Done done) {
-      return "done at index " + done.index() + ": " + format(done.membership());
-    } else if (outcome instanceof MembershipOutcome.Conflict other) {
-      return "conflict with index " + other.index() + ": " + format(other.membership());
-    } else if (outcome instanceof MembershipOutcome.Refused refused) {
-      return "refused " + refused.reason() + ": " + refused.message();
-    }
-    MembershipOutcome.Unknown unknown = (MembershipOutcome.Unknown) outcome;
-    return "unknown: "
-        + unknown.reason()
-        + "; retry on the leader with --at="
-        + unknown.readIndex();
+    return switch (outcome) {
+      case MembershipOutcome.Done done ->
+          "done at index " + done.index() + ": " + format(done.membership());
+      case MembershipOutcome.Conflict other ->
+          "conflict with index " + other.index() + ": " + format(other.membership());
+      case MembershipOutcome.Refused refused ->
+          "refused " + refused.reason() + ": " + refused.message();
+      case MembershipOutcome.Unknown unknown ->
+          "unknown: " + unknown.reason() + "; retry on the leader with --at=" + unknown.readIndex();
+    };
   }
 
   private static String format(Membership members) {

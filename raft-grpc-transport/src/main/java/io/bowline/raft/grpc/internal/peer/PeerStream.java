@@ -143,22 +143,22 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
   }
 
   void onPacket(Packet packet) throws IOException {
-    if (packet instanceof Packet.Raft raft) {
-      onRaftMessage(raft);
-    } else if (packet instanceof Packet.NodeHello hello) {
-      onNodeHello(hello);
-    } else if (packet instanceof Packet.Handshake handshake) {
-      if (peer == null) {
-        throw new IOException("received a group handshake message before the node's hello");
+    switch (packet) {
+      case Packet.Raft raft -> onRaftMessage(raft);
+      case Packet.NodeHello hello -> onNodeHello(hello);
+      case Packet.Handshake handshake -> {
+        if (peer == null) {
+          throw new IOException("received a group handshake message before the node's hello");
+        }
+        onHandshake(handshake);
       }
-      onHandshake(handshake);
-    } else if (packet instanceof Packet.HostMessage content) {
-      if (peer == null) {
-        throw new IOException("received a host-to-host message before the handshake");
+      case Packet.HostMessage content -> {
+        if (peer == null) {
+          throw new IOException("received a host-to-host message before the handshake");
+        }
+        onHostMessage(content.bytes());
       }
-      onHostMessage(content.bytes());
-    } else if (packet instanceof Packet.Refused refused) {
-      onRefused(refused);
+      case Packet.Refused refused -> onRefused(refused);
     }
   }
 

@@ -88,7 +88,11 @@ final class ControlMessageCodec {
       case Message.TimeoutNow _ -> new Body(PeerPacket.TIMEOUT_NOW_FIELD_NUMBER);
       case Message.Release _ -> new Body(PeerPacket.RELEASE_FIELD_NUMBER);
       case Message.ReleaseReply _ -> new Body(PeerPacket.RELEASE_REPLY_FIELD_NUMBER);
-      default -> throw new AssertionError("cannot encode " + message);
+      case Message.AppendEntries _,
+          Message.SnapshotChunk _,
+          Message.SnapshotReply _,
+          Message.StateLostReply _ ->
+          throw new AssertionError("another codec encodes " + message);
     };
   }
 

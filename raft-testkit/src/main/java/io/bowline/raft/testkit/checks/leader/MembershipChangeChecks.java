@@ -209,13 +209,13 @@ public final class MembershipChangeChecks {
 
   /** Checks the outcome that a node returned for the request. */
   public void checkOutcome(RequestedMembershipChange request, MembershipOutcome outcome) {
-    if (outcome instanceof Done done) {
-      requireDone(request, done);
-    } else if (outcome instanceof Conflict conflict) {
-      requireConflict(request, conflict);
-    } else if (outcome instanceof Refused && request.wasAppendedOnOnlyAttempt()) {
-      throw simulation.failure(
-          "REFUSAL_IS_TRUE", request + " is in the log, but returned " + outcome);
+    switch (outcome) {
+      case Done done -> requireDone(request, done);
+      case Conflict conflict -> requireConflict(request, conflict);
+      case Refused _ when request.wasAppendedOnOnlyAttempt() ->
+          throw simulation.failure(
+              "REFUSAL_IS_TRUE", request + " is in the log, but returned " + outcome);
+      case Refused _, MembershipOutcome.Unknown _ -> {}
     }
   }
 

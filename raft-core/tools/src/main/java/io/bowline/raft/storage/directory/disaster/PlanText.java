@@ -65,34 +65,36 @@ public final class PlanText {
   }
 
   private void addDecision(Decision decision) {
-    if (decision instanceof Decision.Replace replace) {
-      Recipe recipe = replace.recipe();
-      add(
-          recipe.isRecovery() ? "recovers" : "restores",
-          decision.group() + " on " + recipe.end().node() + ", from " + recipe);
-      if (replace.droppedFile() != null) {
+    switch (decision) {
+      case Decision.Replace replace -> {
+        Recipe recipe = replace.recipe();
         add(
-            "DROPS",
-            "the entries %d to %d of %s, and saves them in %s:%s/%s"
-                .formatted(
-                    replace.kept().index() + 1,
-                    recipe.end().last().index(),
-                    decision.group(),
-                    recipe.end().node(),
-                    recipe.end().directory().path(),
-                    replace.droppedFile()));
+            recipe.isRecovery() ? "recovers" : "restores",
+            decision.group() + " on " + recipe.end().node() + ", from " + recipe);
+        if (replace.droppedFile() != null) {
+          add(
+              "DROPS",
+              "the entries %d to %d of %s, and saves them in %s:%s/%s"
+                  .formatted(
+                      replace.kept().index() + 1,
+                      recipe.end().last().index(),
+                      decision.group(),
+                      recipe.end().node(),
+                      recipe.end().directory().path(),
+                      replace.droppedFile()));
+        }
       }
-    } else if (decision instanceof Decision.Leave leave) {
-      add(
-          "leaves",
-          decision.group()
-              + " alone at "
-              + leave.last()
-              + ", because it has a majority on "
-              + leave.voters()
-              + (leave.removed().isEmpty() ? "" : ", and moves aside " + leave.removed()));
-    } else if (decision instanceof Decision.GiveUp) {
-      add("GIVES UP", decision.group().value());
+      case Decision.Leave leave ->
+          add(
+              "leaves",
+              decision.group()
+                  + " alone at "
+                  + leave.last()
+                  + ", because it has a majority on "
+                  + leave.voters()
+                  + (leave.removed().isEmpty() ? "" : ", and moves aside " + leave.removed()));
+      case Decision.GiveUp _ -> add("GIVES UP", decision.group().value());
+      case Decision.Skip _ -> {}
     }
   }
 
