@@ -78,7 +78,7 @@ class CitationTest {
       ".*(seeded-bugs.*|durability\\.md|CitationTest\\.java)";
 
   /** A line break and comment prefix, which may occur in the middle of a citation. */
-  private static final Pattern BREAK = Pattern.compile("\\s*\\n\\s*(?:\\*|//|#)?\\s*");
+  private static final Pattern BREAK = Pattern.compile("\\s*\\n\\s*(?:\\*|///?|#)?\\s*");
 
   /** Returns the contents of all source and documentation files, by relative path. */
   private static Map<Path, String> texts() throws IOException {
@@ -185,7 +185,7 @@ class CitationTest {
   @Test
   void citationParserHandlesListsOfRulesAndLineBreaks() {
     String text =
-        " * (durability\n   * D-h, O4 and F0): see identity.md rules 2 to\n // 4, not 5 others";
+        " * (durability\n   * D-h, O4 and\n  /// F0): see identity.md rules 2 to\n // 4, not 5 others";
 
     assertThat(cited(text))
         .containsExactly(
