@@ -63,7 +63,7 @@ class ExtensionPointFailureTest {
   }
 
   /** The ways in which user code can misbehave. */
-  private enum Fault {
+  enum Fault {
     THROWS,
     FAILS,
     REJECTS,

@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Timeout(120)
 class SnapshotCodeFailureTest {
-  private enum Fault {
+  enum Fault {
     EXCEPTION,
     ERROR,
     BLOCKS,

@@ -63,7 +63,7 @@ class TransportFailureTest {
     MAY_HALT
   }
 
-  private enum Fault {
+  enum Fault {
     THROWS,
     FAILS,
     BLOCKS,

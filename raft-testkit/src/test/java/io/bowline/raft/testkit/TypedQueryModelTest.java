@@ -47,7 +47,7 @@ class TypedQueryModelTest {
           .withLength(Duration.ofSeconds(3))
           .withSchedule(FaultSchedule.none());
 
-  private enum Bug {
+  enum Bug {
     NONE,
     WRONG_REPLY,
     ALWAYS_THROWS,

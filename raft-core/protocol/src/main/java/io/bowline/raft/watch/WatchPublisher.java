@@ -30,12 +30,22 @@ public record WatchPublisher<Q, A>(
     implements Flow.Publisher<A> {
   public static final Duration DEFAULT_REFRESH = Duration.ofSeconds(5);
 
-  public WatchPublisher {
+  /** Not a compact constructor, whose class file would lack the nested {@code @Nullable}. */
+  public WatchPublisher(
+      QueryType<Q, A> type,
+      Q first,
+      BiFunction<Q, A, @Nullable Q> next,
+      Duration refresh,
+      BiFunction<Q, @Nullable ReadMode, CompletableFuture<Outcome<A>>> await) {
     Problems problems = new Problems("follow");
     WatchProtocol.checkCanWait(type, problems);
     problems.within("refresh", refresh, Duration.ofMillis(10), WatchProtocol.MAX_WAIT);
     problems.throwIfAny();
-    requireNonNull(next, "next");
+    this.type = type;
+    this.first = first;
+    this.next = requireNonNull(next, "next");
+    this.refresh = refresh;
+    this.await = await;
   }
 
   @Override

@@ -22,7 +22,7 @@ import net.jqwik.api.Provide;
 /** Compares {@link Quorum} with naive counting, for simple and joint memberships. */
 class QuorumProperties {
   /** A membership with a match index and a vote for each member. */
-  private static final class Case {
+  static final class Case {
     private final Membership membership;
     private final long[] values;
     private final byte[] votes;

@@ -135,7 +135,7 @@ public sealed class RocksView permits RocksTransaction {
     Optional<byte[]> uncommitted = changes.get(encoded);
     Optional<byte[]> changed = uncommitted != null ? uncommitted : held.get(encoded);
     if (changed != null) {
-      return changed.map(value -> decodeValue(table, encoded, value));
+      return changed.flatMap(value -> decodeValue(table, encoded, value));
     }
     byte[] stored;
     try {
@@ -148,15 +148,17 @@ public sealed class RocksView permits RocksTransaction {
       return Optional.empty();
     }
     onRowRead(encoded, stored);
-    return Optional.ofNullable(decodeValue(table, encoded, stored));
+    return decodeValue(table, encoded, stored);
   }
 
-  private <V> @Nullable V decodeValue(Table<?, V> table, byte[] key, byte[] value) {
+  private <V> Optional<V> decodeValue(Table<?, V> table, byte[] key, byte[] value) {
     countReturnedRow(key.length, value.length);
     V decoded = decode(table, table::decodeValue, value);
     // A faulty codec's null must have the same effect in every batch, and in earlier releases. They
     // take a handler's own row for absent, and throw for a stored row without halting.
-    return decoded == null && isOwnWrite(key) ? null : requireNonNull(decoded, Table.DECODED_NULL);
+    return decoded == null && isOwnWrite(key)
+        ? Optional.empty()
+        : Optional.of(requireNonNull(decoded, Table.DECODED_NULL));
   }
 
   /** Returns whether the running handler has written the key. */

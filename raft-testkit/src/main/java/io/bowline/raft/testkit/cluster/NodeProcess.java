@@ -222,7 +222,7 @@ public final class NodeProcess {
   }
 
   /** Closes all groups gracefully. The future completes when the last one has closed. */
-  CompletableFuture<@Nullable Void> close() {
+  CompletableFuture<?> close() {
     List<CompletableFuture<?>> closing = new ArrayList<>();
     for (ServedGroup<?, ?> group : groups) {
       closing.add(group.close());

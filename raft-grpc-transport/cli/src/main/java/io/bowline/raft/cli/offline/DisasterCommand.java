@@ -63,7 +63,7 @@ public final class DisasterCommand {
   private static final long MAX_FILE_BYTES = 256 << 20;
 
   /** Turns the errors of a step into messages and exit codes. */
-  private abstract static class Step implements Callable<Integer> {
+  abstract static class Step implements Callable<Integer> {
     @Spec CommandSpec spec = CommandSpec.create();
 
     abstract int run() throws IOException;

@@ -1,5 +1,6 @@
 package io.bowline.raft.cli.remote;
 
+import java.util.Objects;
 import io.bowline.raft.cli.output.EscapingPrinter;
 import io.bowline.raft.examples.view.LiveView;
 import io.bowline.raft.grpc.GrpcAdmin;
@@ -79,8 +80,7 @@ public final class ConnectionOptions {
 
   List<String> nodes() {
     List<String> addresses =
-        Stream.ofNullable(nodes)
-            .flatMap(List::stream)
+        Objects.requireNonNullElse(nodes, List.<String>of()).stream()
             .filter(node -> !node.isBlank())
             .map(this::parseAddress)
             .distinct()

@@ -85,8 +85,7 @@ final class FaultyClientTransports {
   }
 
   /** Connects clients to its own host, and limits their unanswered requests. */
-  private abstract static class WithClients extends LoopbackTransport
-      implements ClientTransportProvider {
+  abstract static class WithClients extends LoopbackTransport implements ClientTransportProvider {
     private static final int MAX_UNANSWERED = 1_024;
 
     WithClients(LoopbackNet net, @Nullable String address) {

@@ -139,7 +139,8 @@ record DroppedTail(History history, Startup startup, Findings findings, EntryId 
   }
 
   private static Stream<MembershipAt> memberships(Source log) {
-    return Stream.ofNullable(log.evidence()).flatMap(one -> one.memberships().stream());
+    Evidence evidence = log.evidence();
+    return evidence == null ? Stream.empty() : evidence.memberships().stream();
   }
 
   private Stream<String> doubtsAbout(Member member) {
