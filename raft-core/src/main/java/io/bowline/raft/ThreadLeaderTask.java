@@ -71,7 +71,7 @@ final class ThreadLeaderTask<C, R> implements LeaderTask<C, R> {
             return;
           } catch (Exception | Error e) {
             boolean ranLong = System.nanoTime() - began > MAX_RETRY_NANOS;
-            delay = Math.min(MAX_RETRY_NANOS, Math.max(MIN_RETRY_NANOS, ranLong ? 0 : 2 * delay));
+            delay = Math.clamp(ranLong ? 0 : 2 * delay, MIN_RETRY_NANOS, MAX_RETRY_NANOS);
             awaitRetry(e, delay);
           }
         }

@@ -89,13 +89,7 @@ final class LoopbackNetwork implements AutoCloseable {
     private final String address;
     private final Runnable afterClose;
     private final ScheduledExecutorService inbox =
-        new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-              Thread thread = new Thread(task, "loopback");
-              thread.setDaemon(true);
-              return thread;
-            });
+        new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name("loopback").factory());
     private final Set<GroupId> open = ConcurrentHashMap.newKeySet();
     private final Map<GroupId, Map<NodeId, List<String>>> peers = new ConcurrentHashMap<>();
     private final Set<LoopbackLink> links = ConcurrentHashMap.newKeySet();

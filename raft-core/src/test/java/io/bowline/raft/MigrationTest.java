@@ -23,7 +23,6 @@ import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.storage.directory.DirectoryRefusedException;
 import io.bowline.raft.storage.directory.Migration;
 import io.bowline.raft.storage.segmented.SegmentedStorage;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -191,9 +190,8 @@ class MigrationTest {
   }
 
   @Test
-  @SuppressWarnings("try") // the lock is held but never referenced
   void refusesToMigrateDirectoryOfARunningMember() throws IOException {
-    try (Closeable lock = new FileDisk().lock(old.resolve("n2/LOCK"), "node")) {
+    try (var _ = new FileDisk().lock(old.resolve("n2/LOCK"), "node")) {
       assertThatThrownBy(() -> plan("n1 n2")).hasMessageContaining("stop the node");
     }
   }

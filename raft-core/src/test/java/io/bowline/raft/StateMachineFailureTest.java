@@ -258,13 +258,7 @@ class StateMachineFailureTest {
   private static CompletableFuture<Outcome<Long>> onOwnThread(
       Supplier<CompletableFuture<Outcome<Long>>> call) {
     return CompletableFuture.completedFuture(call)
-        .thenComposeAsync(
-            Supplier::get,
-            task -> {
-              Thread thread = new Thread(task, "caller");
-              thread.setDaemon(true);
-              thread.start();
-            });
+        .thenComposeAsync(Supplier::get, Thread.ofPlatform().daemon().name("caller")::start);
   }
 
   /**

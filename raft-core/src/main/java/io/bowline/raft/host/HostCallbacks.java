@@ -19,8 +19,8 @@ public record HostCallbacks(
   /** Returns the application's future. {@code onEnd} runs when it completes or is cancelled. */
   public <T> CompletableFuture<T> deliver(CompletableFuture<T> internal, Runnable onEnd) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    CompletableFuture<?> unused = internal.thenAccept(last -> run(() -> result.complete(last)));
-    unused = result.whenComplete((last, cancelled) -> onEnd.run());
+    var _ = internal.thenAccept(last -> run(() -> result.complete(last)));
+    var _ = result.whenComplete((last, cancelled) -> onEnd.run());
     return result;
   }
 

@@ -39,8 +39,8 @@ public final class StateHashCall {
       NodeRuntime runtime, long afterIndex, long timeoutNanos, LongConsumer progress) {
     StateHashCall call = new StateHashCall(runtime, progress);
     CompletableFuture<Outcome<StateHash>> result = new CompletableFuture<>();
-    var unusedDelivery = call.outcome.thenAccept(done -> call.deliver(done, result));
-    var unusedCancellation = result.whenComplete((done, failure) -> call.outcome.cancel(false));
+    var _ = call.outcome.thenAccept(done -> call.deliver(done, result));
+    var _ = result.whenComplete((done, failure) -> call.outcome.cancel(false));
     Refusal refusal = runtime.unavailable();
     if (refusal == null) {
       refusal = call.submit(afterIndex, timeoutNanos);
@@ -75,7 +75,7 @@ public final class StateHashCall {
   /** Nobody waits for the outcome, so only the comparator and the node's status receive it. */
   private StateHasher.Request automaticRequest() {
     var _ = outcome.thenAccept(this::report);
-    var unusedFailure = outcome.thenAccept(this::trackFailure);
+    var _ = outcome.thenAccept(this::trackFailure);
     return new StateHasher.Request(
         Objects.requireNonNull(runtime.bootstrapId()), Long.MAX_VALUE, progress, outcome);
   }
@@ -93,7 +93,7 @@ public final class StateHashCall {
     Runnable cancelTimer =
         setup.environment().schedule(now + timeoutNanos, () -> onTimeout(afterIndex));
     var _ = outcome.whenComplete((done, failure) -> cancelTimer.run());
-    var unusedReport = outcome.thenAccept(this::trackFailure);
+    var _ = outcome.thenAccept(this::trackFailure);
     return proposeNoOp();
   }
 

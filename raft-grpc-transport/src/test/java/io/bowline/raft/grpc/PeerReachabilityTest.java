@@ -195,7 +195,8 @@ class PeerReachabilityTest {
       open.add(waiting);
       try {
         waiting.connect(never.getLocalSocketAddress(), 100);
-      } catch (java.net.SocketTimeoutException full) {
+      } catch (java.net.SocketTimeoutException _) {
+        // The backlog is full.
         break;
       }
     }

@@ -592,7 +592,8 @@ public final class RaftClient<C, R> implements AutoCloseable {
   private static String describeSafely(Throwable thrown) {
     try {
       return thrown.toString();
-    } catch (RuntimeException | Error again) {
+    } catch (RuntimeException | Error _) {
+      // The exception's own toString has thrown.
       return thrown.getClass().getName();
     }
   }

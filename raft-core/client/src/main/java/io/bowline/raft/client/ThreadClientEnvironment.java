@@ -13,8 +13,7 @@ import java.util.random.RandomGenerator;
 
 /** Implements {@link ClientEnvironment#ofThreads}. */
 final class ThreadClientEnvironment implements ClientEnvironment {
-  private static final int WORKERS =
-      Math.max(2, Math.min(8, Runtime.getRuntime().availableProcessors()));
+  private static final int WORKERS = Math.clamp(Runtime.getRuntime().availableProcessors(), 2, 8);
   private static final long IDLE_SECONDS = 10;
   private static final long STUCK_MILLIS = 20;
   private static final long MAX_SLACK_NANOS = 1 << 23;

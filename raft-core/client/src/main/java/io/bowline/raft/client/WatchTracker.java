@@ -13,6 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -105,7 +106,7 @@ final class WatchTracker {
               .thenComparingLong(watch -> watch.number));
   private final Map<String, Set<Watch>> byTopic = new HashMap<>();
   private final Map<NodeConnection, Set<Watch>> byConnection = new LinkedHashMap<>();
-  private final Set<Watch> queued = new LinkedHashSet<>();
+  private final SequencedSet<Watch> queued = new LinkedHashSet<>();
   private long lastNumber;
   private int reading;
   private @Nullable String closeReason;
@@ -161,7 +162,7 @@ final class WatchTracker {
       }
     }
     while (reading < MAX_CONCURRENT_READS && !queued.isEmpty()) {
-      Watch watch = queued.iterator().next();
+      Watch watch = queued.getFirst();
       queued.remove(watch);
       long waitNanos = Math.max(0, watch.waitUntilNanos - now);
       if (!watch.call.isCompleted()) {

@@ -95,7 +95,8 @@ final class InitialValueWriter extends BeanPropertyWriter {
     try {
       return property.get(decode(mapper, owner, mapper.createObjectNode())) != null
           && property.get(decode(mapper, owner, withNull)) == null;
-    } catch (Exception classRefusesNulls) {
+    } catch (Exception _) {
+      // The class refuses nulls.
       return false;
     }
   }

@@ -438,7 +438,8 @@ public final class JacksonCodec<T> implements Codec<T> {
     if (result == null) {
       try {
         result = readerFor(JsonMappers.forStoredValues(readingMapper), reader.getValueType());
-      } catch (IllegalStateException factoryCannotBeCopied) {
+      } catch (IllegalStateException _) {
+        // The mapper's factory cannot be copied.
         result = reader;
       }
       lenientReader = result;

@@ -167,7 +167,8 @@ final class TablePrinter {
       return hexOnly
           ? hex(name, bytes)
           : text(name, UTF_8.newDecoder().decode(ByteBuffer.wrap(bytes)).toString());
-    } catch (CharacterCodingException binary) {
+    } catch (CharacterCodingException _) {
+      // The bytes are not text.
       return hex(name, bytes);
     }
   }

@@ -342,7 +342,8 @@ class ScrubTest {
         if (Files.readString(file.toPath(), ISO_8859_1).contains(start)) {
           return true;
         }
-      } catch (NoSuchFileException merged) {
+      } catch (NoSuchFileException _) {
+        // A compaction has merged the file into another.
         return isStored(value);
       }
     }

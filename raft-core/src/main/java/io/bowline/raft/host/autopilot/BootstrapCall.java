@@ -48,9 +48,9 @@ public final class BootstrapCall {
     }
     BootstrapCall call = new BootstrapCall(runtime, environment, timeoutNanos);
     Runnable endPermission = runtime.permitBootstrap();
-    CompletableFuture<?> unused = call.result.whenComplete((end, cancelled) -> endPermission.run());
+    var _ = call.result.whenComplete((end, cancelled) -> endPermission.run());
     // A closed host has no timers, so the checks would not notice.
-    unused = runtime.logClosed().thenRun(() -> call.giveUp("the node has stopped"));
+    var _ = runtime.logClosed().thenRun(() -> call.giveUp("the node has stopped"));
     call.check();
     return call.result;
   }

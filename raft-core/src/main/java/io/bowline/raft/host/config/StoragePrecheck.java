@@ -99,7 +99,8 @@ public record StoragePrecheck(
     try {
       return new GroupStorageProvider(disk, directory, StorageOptions.defaults(), Runnable::run)
           .owner();
-    } catch (StorageException notAGroupDirectory) {
+    } catch (StorageException _) {
+      // It is not a group directory.
       return null;
     }
   }

@@ -154,9 +154,8 @@ public final class DirectoryRebuilder {
     return failure.getCause() instanceof StorageException cause && cause.isCorrupt();
   }
 
-  @SuppressWarnings("try") // the lock is held but never referenced
   private void beginRebuild(Target target, HostException damage) throws HostException {
-    try (Closeable lock = lock(target)) {
+    try (var _ = lock(target)) {
       Rebuild interrupted = rebuilds.remove(target.path());
       if (interrupted != null) {
         interrupted.replacer().stop();
@@ -261,12 +260,11 @@ public final class DirectoryRebuilder {
   }
 
   /** Carries out the remaining steps of the rebuild that the journal records, if there is one. */
-  @SuppressWarnings("try") // the lock is held but never referenced
   private void continueRebuild(Target target) throws HostException {
     try {
       RebuildJournal journal = journal(target);
       if (journal.phase() == Phase.MOVING) {
-        try (Closeable lock = lock(target)) {
+        try (var _ = lock(target)) {
           journal = journal(target); // another process may have held the lock meanwhile
           journal.moveFiles();
         }

@@ -12,7 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.SequencedSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +44,7 @@ final class OutvoteTracker {
    *     suspect
    */
   private record Witness(
-      long stateId, Standing standing, @Nullable State state, Set<Hash> dissent) {
+      long stateId, Standing standing, @Nullable State state, SequencedSet<Hash> dissent) {
     Status status() {
       return standing.status();
     }
@@ -117,7 +117,7 @@ final class OutvoteTracker {
     }
     now.dissent().addAll(dissent);
     while (now.dissent().size() > MAX_DISSENT) {
-      now.dissent().remove(now.dissent().iterator().next());
+      now.dissent().removeFirst();
     }
     for (Hash hash : now.dissent()) {
       Predicate<Witness> dissents = witness -> witness.dissent().contains(hash);

@@ -2,7 +2,7 @@ package io.bowline.raft.runtime.database;
 
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import java.util.LinkedHashSet;
-import java.util.Set;
+import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,7 +20,7 @@ public final class SyncLimiter {
   private final NodeEnvironment environment;
 
   // Guarded by this. The queue holds at most one element for each open database.
-  private final Set<Runnable> queue = new LinkedHashSet<>();
+  private final SequencedSet<Runnable> queue = new LinkedHashSet<>();
   private @Nullable Runnable current;
   private long nextTurnAt = Long.MIN_VALUE;
   private Runnable cancelTimer = () -> {};
@@ -55,7 +55,7 @@ public final class SyncLimiter {
       cancelTimer.run();
       long now = environment.nanoTime();
       if (!queue.isEmpty() && now >= nextTurnAt) {
-        start = queue.iterator().next();
+        start = queue.getFirst();
         queue.remove(start);
         current = start;
         nextTurnAt = now + MAX_TURN_NANOS;

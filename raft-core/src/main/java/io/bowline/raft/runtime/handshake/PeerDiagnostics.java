@@ -11,6 +11,7 @@ import io.bowline.raft.transport.ReplicaState;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,8 +38,8 @@ public final class PeerDiagnostics {
    */
   private record RecentFailures(String latest, @Nullable String previous) {}
 
-  private final Map<NodeId, RecentFailures> failures = new LinkedHashMap<>();
-  private final Map<NodeId, String> lastFailures = new LinkedHashMap<>();
+  private final SequencedMap<NodeId, RecentFailures> failures = new LinkedHashMap<>();
+  private final SequencedMap<NodeId, String> lastFailures = new LinkedHashMap<>();
   private final Map<NodeId, Incarnation> answering = new LinkedHashMap<>();
 
   /** Records a handshake failure, and returns whether it differs from the last two. */
@@ -50,7 +51,7 @@ public final class PeerDiagnostics {
     }
     failures.put(peer, new RecentFailures(reason, before == null ? null : before.latest()));
     if (failures.size() > MAX_FAILED_PEERS) {
-      failures.remove(failures.keySet().iterator().next());
+      failures.pollFirstEntry();
     }
     return before == null || !reason.equals(before.previous());
   }
@@ -62,7 +63,7 @@ public final class PeerDiagnostics {
   synchronized boolean recordUnreportedFailure(NodeId peer, String reason) {
     String before = lastFailures.put(peer, reason);
     if (lastFailures.size() > MAX_FAILED_PEERS) {
-      lastFailures.remove(lastFailures.keySet().iterator().next());
+      lastFailures.pollFirstEntry();
     }
     return !reason.equals(before);
   }

@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the apply stage.
  */
 final class SessionNameIndex {
-  private final Map<String, Set<SessionState>> byName = new LinkedHashMap<>();
+  private final Map<String, SequencedSet<SessionState>> byName = new LinkedHashMap<>();
 
   /** The client names, grouped by their number of sessions. */
   private final TreeMap<Integer, Set<String>> byCount = new TreeMap<>();
@@ -25,7 +26,8 @@ final class SessionNameIndex {
   /** Adds a session as the most recently used one of its client. */
   void add(SessionState session) {
     if (session.isNamed()) {
-      Set<SessionState> all = byName.computeIfAbsent(session.name, any -> new LinkedHashSet<>());
+      SequencedSet<SessionState> all =
+          byName.computeIfAbsent(session.name, any -> new LinkedHashSet<>());
       all.add(session);
       recount(session.name, all.size() - 1, all.size());
     }
@@ -33,7 +35,7 @@ final class SessionNameIndex {
 
   void markUsed(SessionState session) {
     if (session.isNamed()) {
-      Set<SessionState> all = sessionsOf(session.name);
+      SequencedSet<SessionState> all = sessionsOf(session.name);
       all.remove(session);
       all.add(session);
     }
@@ -41,7 +43,7 @@ final class SessionNameIndex {
 
   void remove(SessionState session) {
     if (session.isNamed()) {
-      Set<SessionState> all = sessionsOf(session.name);
+      SequencedSet<SessionState> all = sessionsOf(session.name);
       all.remove(session);
       recount(session.name, all.size() + 1, all.size());
       if (all.isEmpty()) {
@@ -65,12 +67,12 @@ final class SessionNameIndex {
       return oldest;
     }
     return busiestNames.stream()
-        .map(name -> sessionsOf(name).iterator().next())
+        .map(name -> sessionsOf(name).getFirst())
         .min(Comparator.comparingLong(session -> session.useOrder))
         .orElseThrow();
   }
 
-  private Set<SessionState> sessionsOf(String name) {
+  private SequencedSet<SessionState> sessionsOf(String name) {
     return Objects.requireNonNull(byName.get(name));
   }
 

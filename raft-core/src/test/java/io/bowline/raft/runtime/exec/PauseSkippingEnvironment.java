@@ -43,7 +43,7 @@ public final class PauseSkippingEnvironment extends ForwardingEnvironment {
   }
 
   private void tick() {
-    long unusedTime = nanoTime();
+    var _ = nanoTime();
     Runnable _ = real.schedule(real.nanoTime() + TICK_NANOS, this::tick);
   }
 

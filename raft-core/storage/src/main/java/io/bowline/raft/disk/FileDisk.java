@@ -234,7 +234,8 @@ public final class FileDisk implements Disk {
   public boolean isCopyOnWrite(Path directory) {
     try {
       return COPY_ON_WRITE_TYPES.contains(Files.getFileStore(directory).type());
-    } catch (IOException unknown) {
+    } catch (IOException _) {
+      // The type of the file system is unknown.
       return false;
     }
   }

@@ -169,7 +169,8 @@ final class LocalDiskFile implements DiskFile {
       if (position + source.remaining() <= channel.size() || !Files.isWritable(path)) {
         return false;
       }
-    } catch (IOException closedOrBroken) {
+    } catch (IOException _) {
+      // The file is closed or broken.
       return false;
     }
     try {

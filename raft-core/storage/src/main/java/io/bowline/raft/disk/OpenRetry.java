@@ -27,7 +27,8 @@ final class OpenRetry {
         return opener.open();
       } catch (NoSuchFileException | FileAlreadyExistsException | AccessDeniedException definite) {
         throw definite;
-      } catch (IOException possiblyTransient) {
+      } catch (IOException _) {
+        // The error may be transient.
         LockSupport.parkNanos(FIRST_BACKOFF_NANOS << retry);
       }
     }

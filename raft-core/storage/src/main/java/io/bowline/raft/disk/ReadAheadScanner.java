@@ -34,7 +34,8 @@ final class ReadAheadScanner implements Closeable {
   private final boolean allowDirectIo;
   private final List<Path> files;
   private final ExecutorService reader =
-      Executors.newSingleThreadExecutor(ReadAheadScanner::thread);
+      Executors.newSingleThreadExecutor(
+          Thread.ofPlatform().daemon().name("bowline-read-ahead").factory());
   private final ArrayDeque<ByteBuffer> free = new ArrayDeque<>();
   private final ByteBuffer block = BUFFERS.take();
   private final ArrayDeque<ReadAheadFile> opened = new ArrayDeque<>();
@@ -69,12 +70,6 @@ final class ReadAheadScanner implements Closeable {
     for (int i = 0; i < CHUNKS; i++) {
       free.add(block.slice(i * CHUNK_BYTES, CHUNK_BYTES));
     }
-  }
-
-  private static Thread thread(Runnable task) {
-    Thread thread = new Thread(task, "bowline-read-ahead");
-    thread.setDaemon(true);
-    return thread;
   }
 
   /** Closes the current file and returns the next one. */

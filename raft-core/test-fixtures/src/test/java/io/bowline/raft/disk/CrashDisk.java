@@ -500,7 +500,7 @@ public final class CrashDisk implements Disk {
         inode.cache = Arrays.copyOf(inode.cache, to);
       }
       source.get(inode.cache, from, to - from);
-      inode.dirty.set(from / SECTOR, (to + SECTOR - 1) / SECTOR);
+      inode.dirty.set(from / SECTOR, Math.ceilDiv(to, SECTOR));
     }
 
     @Override

@@ -178,7 +178,8 @@ class LoadBalancerTest {
         Socket node = new Socket(INSIDE, port);
         threads.execute(() -> pump(client, node));
         threads.execute(() -> pump(node, client));
-      } catch (IOException nodeIsDown) {
+      } catch (IOException _) {
+        // The node is down.
         client.close();
       }
     }

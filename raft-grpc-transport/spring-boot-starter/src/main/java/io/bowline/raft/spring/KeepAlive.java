@@ -10,9 +10,10 @@ final class KeepAlive implements AutoCloseable {
   private final Semaphore closed = new Semaphore(0);
 
   KeepAlive() {
-    Thread thread = new Thread(closed::acquireUninterruptibly, "bowline-keep-alive");
-    thread.setDaemon(false);
-    thread.start();
+    Thread.ofPlatform()
+        .daemon(false)
+        .name("bowline-keep-alive")
+        .start(closed::acquireUninterruptibly);
   }
 
   @Override

@@ -81,9 +81,10 @@ final class ListenerBeans implements SmartInitializingSingleton {
     }
     List<RaftListener> beans = allListeners();
     // A listener may wait for the group, which must not hold up the application's start.
-    Thread catchUp = new Thread(() -> deliverWaitingEvents(beans), "bowline-early-events");
-    catchUp.setDaemon(true);
-    catchUp.start();
+    Thread.ofPlatform()
+        .daemon()
+        .name("bowline-early-events")
+        .start(() -> deliverWaitingEvents(beans));
   }
 
   @SuppressWarnings("ReferenceEquality") // compares identities

@@ -22,7 +22,8 @@ record BuildCommands(Path log) {
   boolean hasCommit(String commit) throws InterruptedException {
     try {
       return run(ReleasedBuild.PROJECT_ROOT, List.of("git", "cat-file", "-e", commit)) == 0;
-    } catch (IOException gitIsMissing) {
+    } catch (IOException _) {
+      // Git is not installed.
       return false;
     }
   }

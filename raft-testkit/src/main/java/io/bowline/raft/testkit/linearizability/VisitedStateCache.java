@@ -30,8 +30,8 @@ final class VisitedStateCache<S> {
   private long bytes;
 
   VisitedStateCache(int completed, int unknown) {
-    this.done = new long[(completed + 63) / 64];
-    this.usedUnknown = new long[(unknown + 63) / 64];
+    this.done = new long[Math.ceilDiv(completed, 64)];
+    this.usedUnknown = new long[Math.ceilDiv(unknown, 64)];
   }
 
   long bytes() {

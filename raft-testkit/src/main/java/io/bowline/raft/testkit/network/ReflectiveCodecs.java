@@ -262,7 +262,7 @@ final class ReflectiveCodecs {
     @Override
     public Object read(ByteReader in) {
       int size = in.readInt();
-      List<Object> list = new ArrayList<>(Math.min(Math.max(size, 0), 64));
+      List<Object> list = new ArrayList<>(Math.clamp(size, 0, 64));
       for (int i = 0; i < size; i++) {
         list.add(element.read(in));
       }

@@ -14,15 +14,18 @@ public final class ShrinkTimer implements AutoCloseable {
 
   /** Starts the timer, whose thread ends when it is closed. */
   public ShrinkTimer(String failure) {
-    thread = new Thread(() -> printAfterDelay(failure), "bowline-shrink-timer");
-    thread.setDaemon(true);
-    thread.start();
+    thread =
+        Thread.ofPlatform()
+            .daemon()
+            .name("bowline-shrink-timer")
+            .start(() -> printAfterDelay(failure));
   }
 
   private static void printAfterDelay(String failure) {
     try {
       Thread.sleep(DELAY.toMillis());
-    } catch (InterruptedException closed) {
+    } catch (InterruptedException _) {
+      // The timer is closed.
       return;
     }
     System.err.println(

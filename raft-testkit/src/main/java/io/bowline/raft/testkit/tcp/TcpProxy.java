@@ -229,8 +229,6 @@ public final class TcpProxy implements AutoCloseable {
   }
 
   private void daemon(String role, Runnable task) {
-    Thread thread = new Thread(task, "proxy to " + target + " " + role);
-    thread.setDaemon(true);
-    thread.start();
+    Thread.ofPlatform().daemon().name("proxy to " + target + " " + role).start(task);
   }
 }

@@ -96,7 +96,8 @@ public final class ValueText {
     String text = String.valueOf(value);
     try {
       return IDENTITY_HASH.matcher(text).find() ? String.valueOf(Fields.forToString(value)) : text;
-    } catch (StackOverflowError cycle) {
+    } catch (StackOverflowError _) {
+      // The value contains a cycle.
       return text;
     }
   }

@@ -31,9 +31,7 @@ final class InboundTrafficMonitor {
   private volatile boolean corrupting;
 
   InboundTrafficMonitor() {
-    Thread clock = new Thread(this::measureStalls, "clock");
-    clock.setDaemon(true);
-    clock.start();
+    Thread.ofPlatform().daemon().name("clock").start(this::measureStalls);
   }
 
   private void measureStalls() {

@@ -290,8 +290,10 @@ final class MetadataFaults {
   /** Distance impairs no host, so calls must still succeed. */
   private void delayTraffic() {
     Thread delayer =
-        new Thread(
-            () -> {
+        Thread.ofPlatform()
+            .daemon()
+            .name("traffic delay")
+            .start(() -> {
               try {
                 while (true) {
                   cluster.network.delayTraffic(TRAFFIC_DELAY);
@@ -300,10 +302,7 @@ final class MetadataFaults {
               } catch (InterruptedException e) {
                 Thread.currentThread().interrupt(); // The fault has ended.
               }
-            },
-            "traffic delay");
-    delayer.setDaemon(true);
-    delayer.start();
+            });
     endings.add(() -> {
       delayer.interrupt();
       delayer.join();

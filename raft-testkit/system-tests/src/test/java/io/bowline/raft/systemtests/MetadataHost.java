@@ -154,9 +154,7 @@ final class MetadataHost {
     });
     MetadataHost self = new MetadataHost(NodeArguments.parse(args));
     // A rebuild waits for the peers, and the parent must get its answers meanwhile.
-    Thread opener = new Thread(self::openGroups, "opener");
-    opener.setDaemon(true);
-    opener.start();
+    Thread.ofPlatform().daemon().name("opener").start(self::openGroups);
     ParentLink.serve(line -> self.handle(line.split(" ", -1)).replace('\n', ' '));
     self.host.close();
     self.databases.values().forEach(RocksStateMachine::close);

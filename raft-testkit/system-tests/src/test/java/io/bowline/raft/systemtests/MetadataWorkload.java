@@ -138,21 +138,18 @@ final class MetadataWorkload implements AutoCloseable {
   }
 
   private Thread spawn(Task task) {
-    Thread thread =
-        new Thread(
-            () -> {
-              try {
-                task.run();
-              } catch (Exception | AssertionError e) {
-                if (!closed) {
-                  monitor.fail(new AssertionError("group " + group + ": " + e.getMessage(), e));
-                }
-              }
-            },
-            "client of " + group);
-    thread.setDaemon(true);
-    thread.start();
-    return thread;
+    return Thread.ofPlatform()
+        .daemon()
+        .name("client of " + group)
+        .start(() -> {
+          try {
+            task.run();
+          } catch (Exception | AssertionError e) {
+            if (!closed) {
+              monitor.fail(new AssertionError("group " + group + ": " + e.getMessage(), e));
+            }
+          }
+        });
   }
 
   private void watch(RaftClient<Command, Result> client, String directory, Consumer<Version> sink)

@@ -30,18 +30,18 @@ final class UnreadableFile {
             "--inject=read,pread64:error=EIO");
     // The fault must end promptly, because a new database reuses the names of the old one's files.
     watcher =
-        new Thread(() -> {
-          try {
-            while (modified != 0 && file.toFile().lastModified() == modified) {
-              Thread.sleep(20);
-            }
-            tracer.detach();
-          } catch (IOException | InterruptedException | AssertionError e) {
-            monitor.fail(e);
-          }
-        });
-    watcher.setDaemon(true);
-    watcher.start();
+        Thread.ofPlatform()
+            .daemon()
+            .start(() -> {
+              try {
+                while (modified != 0 && file.toFile().lastModified() == modified) {
+                  Thread.sleep(20);
+                }
+                tracer.detach();
+              } catch (IOException | InterruptedException | AssertionError e) {
+                monitor.fail(e);
+              }
+            });
   }
 
   /** Waits until the file is gone, and returns how many reads of it have failed. */

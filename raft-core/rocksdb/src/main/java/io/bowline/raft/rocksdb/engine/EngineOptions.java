@@ -68,7 +68,7 @@ public final class EngineOptions implements AutoCloseable {
   private static final int CORES = Runtime.getRuntime().availableProcessors();
 
   /** With up to seven jobs, RocksDB gives one to flushes and the others to compactions. */
-  private static final int JOBS = Math.max(2, Math.min(CORES / 2 + 1, 7));
+  private static final int JOBS = Math.clamp(CORES / 2 + 1, 2, 7);
 
   private static final int MAX_FLUSH_THREADS = 64;
   private static final AtomicInteger OPEN_DATABASES = new AtomicInteger();

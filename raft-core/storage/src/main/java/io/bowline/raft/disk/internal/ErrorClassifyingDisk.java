@@ -84,7 +84,8 @@ public final class ErrorClassifyingDisk extends ForwardingDisk {
           ? error
           : StorageException.full(
               "cannot write " + file + ": only " + free + " bytes are free (" + error + ")");
-    } catch (IOException freeSpaceUnknown) {
+    } catch (IOException _) {
+      // The free space is unknown.
       return error;
     }
   }

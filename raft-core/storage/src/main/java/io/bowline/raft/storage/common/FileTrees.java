@@ -44,7 +44,8 @@ public final class FileTrees {
     try {
       return FileDisk.forReading().exists(path)
           && kind.test(Files.readAttributes(path, BasicFileAttributes.class, options));
-    } catch (NoSuchFileException danglingLink) {
+    } catch (NoSuchFileException _) {
+      // A dangling link.
       return false;
     }
   }

@@ -23,8 +23,7 @@ public record MetadataFileCheck(Disk disk, Path path, Completion.Action rewrite)
   @Override
   public Verified verify(long offset) throws IOException {
     try (DiskFile file = disk.open(path)) {
-      ByteBuffer bytes =
-          FieldCodec.buffer((int) Math.max(MIN_READ_BYTES, Math.min(STEP_BYTES, file.size())));
+      ByteBuffer bytes = FieldCodec.buffer(Math.clamp(file.size(), MIN_READ_BYTES, STEP_BYTES));
       int size = file.read(bytes, 0);
       int end = size - Integer.BYTES;
       if (end <= 0 || bytes.getInt(end) != FieldCodec.checksum(bytes, 0, end, new CRC32C())) {

@@ -141,7 +141,8 @@ final class DirectoryMetadata {
   long usableBytes() {
     try {
       return disk.usableBytes(directory);
-    } catch (IOException unknown) {
+    } catch (IOException _) {
+      // The free space is unknown.
       return Long.MAX_VALUE;
     }
   }

@@ -281,7 +281,6 @@ final class DirectoryStorage implements RaftStorage {
   }
 
   @Override
-  @SuppressWarnings("try") // the resources are only closed
   public void close() {
     if (closed) {
       return;
@@ -291,7 +290,7 @@ final class DirectoryStorage implements RaftStorage {
     snapshots.close();
     try (lock;
         termVoteFile;
-        Closeable logFiles = log::close) { // closed even if the final write below fails
+        Closeable _ = log::close) { // closed even if the final write below fails
       if (!failureLatch.isSet()) {
         // Record how far the log is durable, so that the next start detects lost data
         // (durability.md rule F5).

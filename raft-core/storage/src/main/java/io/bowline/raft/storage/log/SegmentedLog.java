@@ -565,13 +565,12 @@ public final class SegmentedLog {
     }
   }
 
-  @SuppressWarnings("try") // the resources are only closed
   public void close() throws IOException {
     stopWaitingForSpace();
     sealed.close();
     writer.preallocator().close();
-    try (DiskFile written = writer.file();
-        Closeable read = files::close) {
+    try (var _ = writer.file();
+        Closeable _ = files::close) {
       nextSegment.close();
       spares.deleteAll();
     }

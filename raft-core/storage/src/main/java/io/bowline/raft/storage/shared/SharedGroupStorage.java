@@ -483,7 +483,8 @@ final class SharedGroupStorage implements RaftStorage {
   public long usableBytes() {
     try {
       return directory.segments.disk.usableBytes(directory.segments.directory);
-    } catch (IOException unknown) {
+    } catch (IOException _) {
+      // The free space is unknown.
       return Long.MAX_VALUE;
     }
   }

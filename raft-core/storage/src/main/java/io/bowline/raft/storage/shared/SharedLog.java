@@ -522,7 +522,6 @@ public final class SharedLog implements AutoCloseable {
 
   /** Fails pending writes, records the last durable block and releases the lock. Idempotent. */
   @Override
-  @SuppressWarnings("try") // the resources are only closed
   public void close() {
     if (closed.getAndSet(true)) {
       return;
@@ -531,7 +530,7 @@ public final class SharedLog implements AutoCloseable {
     long durable = commitWriter.close();
     try (lock;
         active;
-        Closeable files = segments::close) {
+        Closeable _ = segments::close) {
       if (durable > segments.manifest().durableBlock()) {
         segments.publishNewest(segments.manifest().newestSegment(), durable);
       }

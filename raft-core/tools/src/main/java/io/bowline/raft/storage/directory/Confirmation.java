@@ -7,7 +7,6 @@ import io.bowline.raft.storage.common.BootFile;
 import io.bowline.raft.storage.common.DirectoryOwner;
 import io.bowline.raft.storage.shared.offline.SharedLogEditor;
 import io.bowline.raft.storage.shared.offline.SharedLogInspection;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 
@@ -30,7 +29,6 @@ public final class Confirmation {
    * @throws DirectoryRefusedException if the directory holds no storage or is in use
    * @throws StorageException if a file cannot be read or written
    */
-  @SuppressWarnings("try") // the owner is only closed
   public static void confirm(Disk disk, Path directory)
       throws DirectoryRefusedException, StorageException {
     try {
@@ -39,7 +37,7 @@ public final class Confirmation {
         return;
       }
       try (OfflineDirectory offline = OfflineDirectory.open(disk, directory, HOLDER);
-          Closeable owner = DirectoryOwner.keep(disk, directory)) {
+          var _ = DirectoryOwner.keep(disk, directory)) {
         Identity identity = offline.identity;
         BootFile.confirm(disk, directory, identity.incarnation().high(), identity.starts());
       }
@@ -50,10 +48,9 @@ public final class Confirmation {
     }
   }
 
-  @SuppressWarnings("try") // the lock is held but never referenced
   private static void confirmHost(Disk disk, Path directory) throws IOException {
-    try (Closeable lock = OfflineDirectory.lockHost(disk, directory);
-        Closeable owner = DirectoryOwner.keep(disk, directory)) {
+    try (var _ = OfflineDirectory.lockHost(disk, directory);
+        var _ = DirectoryOwner.keep(disk, directory)) {
       SharedLogEditor.confirm(disk, directory);
     }
   }

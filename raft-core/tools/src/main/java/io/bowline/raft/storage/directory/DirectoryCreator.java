@@ -13,7 +13,6 @@ import io.bowline.raft.storage.group.LogRecoveryHints;
 import io.bowline.raft.storage.group.PeersFile;
 import io.bowline.raft.storage.group.TermVoteFile;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -68,12 +67,11 @@ final class DirectoryCreator {
   }
 
   /** Runs the writer under the directory lock, and removes its files if it fails. */
-  @SuppressWarnings("try") // the lock is held but never referenced
   <T> T create(ContentWriter<T> writer) throws IOException {
     // Check before locking too, so that a refused directory does not get a lock file.
     requireEmpty();
     disk.createDirectories(directory);
-    try (Closeable lock = disk.lock(directory.resolve(DirectoryLock.LOCK), command)) {
+    try (var _ = disk.lock(directory.resolve(DirectoryLock.LOCK), command)) {
       requireEmpty();
       try {
         clear();

@@ -11,7 +11,6 @@ import io.bowline.raft.storage.common.DirectoryOwner;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
 import io.bowline.raft.storage.shared.offline.SharedLogEditor;
 import io.bowline.raft.storage.shared.offline.SharedLogInspection;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -49,7 +48,6 @@ public final class HostRenewal {
    *     a named group
    * @throws IOException if I/O fails or the shared log is corrupt
    */
-  @SuppressWarnings("try") // the owner is only closed
   public static List<GroupResult> renew(
       Disk disk,
       Path directory,
@@ -58,7 +56,7 @@ public final class HostRenewal {
       Consumer<GroupResult> progress)
       throws IOException {
     OfflineDirectory.lockHost(disk, directory).close();
-    try (Closeable owner = DirectoryOwner.keep(disk, directory);
+    try (var _ = DirectoryOwner.keep(disk, directory);
         SharedLogEditor editor = SharedLogEditor.open(disk, directory, random)) {
       SharedLogInspection log = editor.view();
       for (GroupId group : groups) {

@@ -208,7 +208,6 @@ public final class Migration {
         random.nextLong());
   }
 
-  @SuppressWarnings("try") // the resource only closes the log
   private LogRecoveryHints writeLog(
       Disk disk, Path directory, Identity identity, RandomGenerator random, LongConsumer progress)
       throws IOException {
@@ -216,7 +215,7 @@ public final class Migration {
     SegmentedLog log =
         new LogDirectory(disk, directory, StorageOptions.defaults(), Runnable::run)
             .create(identity, random, new FailureLatch());
-    try (Closeable open = log::close) {
+    try (Closeable _ = log::close) {
       log.stopWaitingForSpace(); // fail on a full disk instead of waiting for free space
       LogCopier copier = new LogCopier(log, progress);
       source.log().forEach(copier);

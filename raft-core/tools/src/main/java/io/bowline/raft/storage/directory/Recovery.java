@@ -81,12 +81,11 @@ final class Recovery {
     copy.end(next);
   }
 
-  @SuppressWarnings("try") // the resource only closes the log
   private void append(LogDirectory files, Identity next, RandomGenerator random)
       throws IOException {
     files.read(next, 0, 0, entry.term(), state.base(), state.base().index());
     SegmentedLog log = files.reopen(next, random, new FailureLatch());
-    try (Closeable open = log::close) {
+    try (Closeable _ = log::close) {
       log.stopWaitingForSpace(); // fail on a full disk instead of waiting
       // If the log lacks the snapshot's last entry, discard the log and continue from the snapshot
       // (durability.md rule D-i).

@@ -11,7 +11,6 @@ import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.common.DirectoryOwner;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
 import io.bowline.raft.storage.group.ExpectedLogBounds;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.random.RandomGenerator;
@@ -45,11 +44,10 @@ public final class Renewal {
    *     only voter, or has an unfinished recovery
    * @throws StorageException if I/O fails or a file belongs to another directory
    */
-  @SuppressWarnings("try") // the owner is only closed
   public static Renewed renew(Disk disk, Path directory, RandomGenerator random)
       throws DirectoryRefusedException, StorageException {
     try (OfflineDirectory stopped = OfflineDirectory.open(disk, directory, "renew");
-        Closeable owner = DirectoryOwner.keep(disk, directory)) {
+        var _ = DirectoryOwner.keep(disk, directory)) {
       return renew(stopped, random);
     } catch (DirectoryRefusedException e) {
       throw e;

@@ -376,7 +376,6 @@ public final class Restoration implements Closeable {
     }
   }
 
-  @SuppressWarnings("try") // the owner is only closed
   private static Result addToHostOrCleanUp(
       String command,
       Disk disk,
@@ -391,7 +390,7 @@ public final class Restoration implements Closeable {
       // Opening the directory deletes the partial copy, which a host would report as a group.
       try {
         if (SharedLogInspection.isHostDirectory(disk, directory)) {
-          try (Closeable owner = DirectoryOwner.keep(disk, directory)) {
+          try (var _ = DirectoryOwner.keep(disk, directory)) {
             openHost(disk, directory, options, random).close();
           }
         }
@@ -402,7 +401,6 @@ public final class Restoration implements Closeable {
     }
   }
 
-  @SuppressWarnings("try") // the owner is only closed
   private static Result addToHost(
       String command,
       Disk disk,
@@ -411,7 +409,7 @@ public final class Restoration implements Closeable {
       RandomGenerator random,
       Importer importer)
       throws DirectoryRefusedException, StorageException {
-    try (Closeable owner = keepHostOwner(disk, directory);
+    try (var _ = keepHostOwner(disk, directory);
         SharedLogEditor editor = openHost(disk, directory, options, random)) {
       if (editor.view().contains(options.group())) {
         throw new DirectoryRefusedException(
@@ -469,7 +467,6 @@ public final class Restoration implements Closeable {
     return SharedLogEditor.open(disk, directory, options.cluster(), options.node(), random);
   }
 
-  @SuppressWarnings("try") // the owner is only closed
   private static Result create(
       String command,
       Disk disk,
@@ -481,7 +478,7 @@ public final class Restoration implements Closeable {
     DirectoryCreator creator = new DirectoryCreator(disk, directory, command);
     try {
       return creator.create(() -> {
-        try (Closeable owner = DirectoryOwner.keep(disk, directory)) {
+        try (var _ = DirectoryOwner.keep(disk, directory)) {
           Member self =
               Member.voter(options.node(), options.address())
                   .withIncarnation(Incarnation.draw(random));
@@ -628,7 +625,6 @@ public final class Restoration implements Closeable {
    * and the snapshot file were later lost, the node would mistake the directory for that of a new,
    * empty group.
    */
-  @SuppressWarnings("try") // the resource only closes the log
   private static LogRecoveryHints writeLog(
       Disk disk, Path directory, Identity identity, Imported imported, RandomGenerator random)
       throws IOException {
@@ -636,7 +632,7 @@ public final class Restoration implements Closeable {
     SegmentedLog log =
         new LogDirectory(disk, directory, StorageOptions.defaults(), Runnable::run)
             .create(identity, random, new FailureLatch());
-    try (Closeable open = log::close) {
+    try (Closeable _ = log::close) {
       log.stopWaitingForSpace(); // fail on a full disk instead of waiting
       SnapshotMeta meta = imported.meta();
       log.resetAfter(meta.last(), meta.replicatedTime());

@@ -126,7 +126,8 @@ final class Programs implements AutoCloseable {
     for (int port = first; port < first + count; port++) {
       try {
         new ServerSocket(port, 1, InetAddress.getLoopbackAddress()).close();
-      } catch (IOException taken) {
+      } catch (IOException _) {
+        // The port is taken.
         assertThat(port).as("finds free ports").isLessThan(32_000);
         first = port + 1;
       }

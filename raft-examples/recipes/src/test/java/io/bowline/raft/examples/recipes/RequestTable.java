@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.SequencedMap;
 
 /**
  * Remembers the log index at which each of the latest requests was applied, by an ID that the
@@ -14,13 +14,13 @@ import java.util.Map;
 final class RequestTable {
   static final int CAPACITY = 10_000;
 
-  private final Map<String, Long> indexes = new LinkedHashMap<>(); // In log order.
+  private final SequencedMap<String, Long> indexes = new LinkedHashMap<>(); // In log order.
 
   /** Returns the index of the request's first attempt, which is {@code index} if it is new. */
   long firstIndex(String requestId, long index) {
     long first = indexes.computeIfAbsent(requestId, id -> index);
     if (indexes.size() > CAPACITY) { // Never evict by a local clock, or replicas would differ.
-      indexes.remove(indexes.keySet().iterator().next());
+      indexes.pollFirstEntry();
     }
     return first;
   }

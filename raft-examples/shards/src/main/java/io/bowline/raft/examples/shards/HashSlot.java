@@ -4,6 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.SequencedMap;
 import java.util.TreeMap;
 
 /**
@@ -37,7 +38,7 @@ final class HashSlot {
 
   final State state;
   private final NavigableMap<String, String> entries;
-  private final Map<String, ShardRequest.AppliedWrite> lastWrites;
+  private final SequencedMap<String, ShardRequest.AppliedWrite> lastWrites;
 
   HashSlot(long epoch, State state) {
     this(epoch, state, new TreeMap<>(), new LinkedHashMap<>());
@@ -47,7 +48,7 @@ final class HashSlot {
       long epoch,
       State state,
       NavigableMap<String, String> entries,
-      Map<String, ShardRequest.AppliedWrite> lastWrites) {
+      SequencedMap<String, ShardRequest.AppliedWrite> lastWrites) {
     this.epoch = epoch;
     this.state = state;
     this.entries = entries;
@@ -104,7 +105,7 @@ final class HashSlot {
     lastWrites.remove(write.caller());
     lastWrites.put(write.caller(), write);
     if (lastWrites.size() > MAX_CALLERS) {
-      lastWrites.remove(lastWrites.keySet().iterator().next());
+      lastWrites.pollFirstEntry();
     }
   }
 

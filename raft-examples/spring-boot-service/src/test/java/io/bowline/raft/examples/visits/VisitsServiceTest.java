@@ -52,7 +52,8 @@ class VisitsServiceTest {
   private static boolean isFree(int port) {
     try (ServerSocket socket = new ServerSocket(port)) {
       return socket.isBound();
-    } catch (IOException taken) {
+    } catch (IOException _) {
+      // The port is taken.
       return false;
     }
   }

@@ -304,7 +304,8 @@ public final class LogCommand {
     try {
       return Optional.of(
           StandardCharsets.UTF_8.newDecoder().decode(command.slice().position(header)).toString());
-    } catch (CharacterCodingException binary) {
+    } catch (CharacterCodingException _) {
+      // The bytes are not text.
       return Optional.empty();
     }
   }

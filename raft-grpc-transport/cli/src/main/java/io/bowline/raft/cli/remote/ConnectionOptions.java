@@ -1,6 +1,5 @@
 package io.bowline.raft.cli.remote;
 
-import java.util.Objects;
 import io.bowline.raft.cli.output.EscapingPrinter;
 import io.bowline.raft.examples.view.LiveView;
 import io.bowline.raft.grpc.GrpcAdmin;
@@ -11,8 +10,8 @@ import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;

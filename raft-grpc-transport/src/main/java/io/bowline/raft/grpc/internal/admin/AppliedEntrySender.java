@@ -57,7 +57,7 @@ final class AppliedEntrySender {
       try {
         var read = next.admin().readApplied(next.expected(), next.firstIndex());
         replies++;
-        var unusedEnd = read.runAfterBothAsync(next.stream().closed(), this::onReplyEnded, thread);
+        var _ = read.runAfterBothAsync(next.stream().closed(), this::onReplyEnded, thread);
         var _ = read.thenApply(this::toProto).thenAccept(next.stream()::finish);
       } catch (IllegalArgumentException e) {
         next.stream().finish(AdminCodec.refused("INVALID", String.valueOf(e.getMessage())));

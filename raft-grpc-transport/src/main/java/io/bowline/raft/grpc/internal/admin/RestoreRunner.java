@@ -46,11 +46,10 @@ public final class RestoreRunner {
       stream.finish(
           AdminCodec.refused("RUNNING", "another restore is in progress: wait for it to finish"));
     } else {
-      Thread thread =
-          new Thread(
-              () -> stream.finish(run(callback, group, request, stream.upload)), "bowline-restore");
-      thread.setDaemon(true);
-      thread.start();
+      Thread.ofPlatform()
+          .daemon()
+          .name("bowline-restore")
+          .start(() -> stream.finish(run(callback, group, request, stream.upload)));
     }
   }
 

@@ -189,7 +189,8 @@ final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientRepl
   private void close(Status status, String reason) {
     try {
       call.close(status.withDescription(reason));
-    } catch (IllegalStateException closed) {
+    } catch (IllegalStateException _) {
+      // The call is already closed.
       sendBuffer.close();
     }
   }

@@ -4,7 +4,7 @@ import io.bowline.raft.grpc.internal.net.Scheduler;
 import io.bowline.raft.protocol.ClientReply;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Set;
+import java.util.SequencedSet;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -32,7 +32,7 @@ final class CommandBatcher {
   private final Scheduler timer;
 
   // Guarded by this.
-  private final Set<Gate> holding = new LinkedHashSet<>();
+  private final SequencedSet<Gate> holding = new LinkedHashSet<>();
   private int busyStreams;
   private boolean timerScheduled;
   private boolean hasFastRound;
@@ -63,7 +63,7 @@ final class CommandBatcher {
   private void scheduleTimer() {
     if (!timerScheduled && !holding.isEmpty()) {
       timerScheduled = true;
-      timer.after(holding.iterator().next().deadlineNanos - timer.nanoTime(), this::resumeOverdue);
+      timer.after(holding.getFirst().deadlineNanos - timer.nanoTime(), this::resumeOverdue);
     }
   }
 

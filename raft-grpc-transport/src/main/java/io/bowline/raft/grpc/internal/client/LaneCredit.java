@@ -34,7 +34,7 @@ final class LaneCredit {
   void onReceived(long now) {
     if (horizonNanos == 0) {
       double wanted = (double) HORIZON_ROUND_TRIPS * (now - updatedAt);
-      horizonNanos = Math.min(Math.max(wanted, MIN_HORIZON_NANOS), MAX_HORIZON_NANOS);
+      horizonNanos = Math.clamp(wanted, MIN_HORIZON_NANOS, MAX_HORIZON_NANOS);
     }
   }
 

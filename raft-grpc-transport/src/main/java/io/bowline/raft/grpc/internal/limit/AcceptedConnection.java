@@ -10,7 +10,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
+import java.util.SequencedSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -73,7 +73,7 @@ public final class AcceptedConnection {
   final FrameRateLimiter frames = new FrameRateLimiter(System::nanoTime);
   private final AddressRateLimiter.Token token;
   private final Map<Integer, AcceptedStream> streams = new HashMap<>();
-  private final Set<AcceptedStream> awaitingHello = new LinkedHashSet<>();
+  private final SequencedSet<AcceptedStream> awaitingHello = new LinkedHashSet<>();
   private @Nullable ConnectionResourcePool pool;
   private volatile @Nullable ConnectionMemoryAccount account;
   private Runnable cancelTimeout = () -> {};
@@ -240,7 +240,7 @@ public final class AcceptedConnection {
     if (!helloCheckScheduled && !awaitingHello.isEmpty()) {
       helloCheckScheduled = true;
       socket.schedule(
-          HELLO_TIMEOUT_NANOS - awaitingHello.iterator().next().ageNanos(),
+          HELLO_TIMEOUT_NANOS - awaitingHello.getFirst().ageNanos(),
           this::closeStreamsWithoutHello);
     }
   }

@@ -6,7 +6,7 @@ import java.net.InetAddress;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
-import java.util.Map;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -93,8 +93,8 @@ public final class AddressRateLimiter {
    */
   private final double rateMultiplier;
 
-  private final Map<String, Origin> known = new LinkedHashMap<>(16, 0.75f, true);
-  private final Map<String, Origin> unknown = new LinkedHashMap<>(16, 0.75f, true);
+  private final SequencedMap<String, Origin> known = new LinkedHashMap<>(16, 0.75f, true);
+  private final SequencedMap<String, Origin> unknown = new LinkedHashMap<>(16, 0.75f, true);
   private final TokenBucket allKnown;
   private final TokenBucket allUnknown;
   private final Set<Token> pendingKnown = new HashSet<>();
@@ -105,7 +105,7 @@ public final class AddressRateLimiter {
     this.budget = budget;
     this.clock = clock;
     this.rateMultiplier = isPlaintext ? 10 : 1;
-    int tokens = Math.min(ALL_KNOWN_TOKENS, Math.max(8, budget.connections() / 4));
+    int tokens = Math.clamp(budget.connections() / 4, 8, ALL_KNOWN_TOKENS);
     this.allKnown = new TokenBucket(tokens, clock.getAsLong());
     this.allUnknown = new TokenBucket(Math.min(tokens, ALL_UNKNOWN_TOKENS), clock.getAsLong());
   }
@@ -164,10 +164,10 @@ public final class AddressRateLimiter {
     return origin;
   }
 
-  private void putBounded(Map<String, Origin> cache, Origin origin) {
+  private void putBounded(SequencedMap<String, Origin> cache, Origin origin) {
     cache.put(origin.name, origin);
     if (cache.size() > 2 * budget.connections()) {
-      cache.remove(cache.keySet().iterator().next());
+      cache.pollFirstEntry();
     }
   }
 

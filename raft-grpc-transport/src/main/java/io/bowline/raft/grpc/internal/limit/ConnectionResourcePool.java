@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
@@ -65,7 +66,7 @@ public final class ConnectionResourcePool {
    * Paused connections that wait for their turn to exceed their fair share of the memory budget.
    * Guarded by this object's lock.
    */
-  private final Set<ConnectionMemoryAccount> waiting = new LinkedHashSet<>();
+  private final SequencedSet<ConnectionMemoryAccount> waiting = new LinkedHashSet<>();
 
   private final AtomicBoolean sweepScheduled = new AtomicBoolean();
   private final StallDetector<ConnectionMemoryAccount> stallDetector = new StallDetector<>();
@@ -226,7 +227,7 @@ public final class ConnectionResourcePool {
     if (borrower == account) {
       ConnectionMemoryAccount next;
       synchronized (this) {
-        next = waiting.isEmpty() ? null : waiting.iterator().next();
+        next = waiting.isEmpty() ? null : waiting.getFirst();
         waiting.remove(next);
         borrower = next;
       }

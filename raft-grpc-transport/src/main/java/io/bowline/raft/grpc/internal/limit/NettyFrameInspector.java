@@ -20,7 +20,6 @@ import java.nio.ByteBuffer;
 import java.security.cert.X509Certificate;
 import java.util.ArrayDeque;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -52,11 +51,10 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
 
   /**
    * Passes the inspector of a new connection to gRPC's {@code transportReady} callback, which runs
-   * on the same thread and has no other way to find it. Set only while bytes are forwarded to gRPC,
-   * and only until that callback has run.
+   * on the same thread and has no other way to find it. Bound only while bytes are forwarded to
+   * gRPC, and only until that callback has run.
    */
-  private static final ThreadLocal<@Nullable NettyFrameInspector> INITIALIZING =
-      new ThreadLocal<>();
+  private static final ScopedValue<NettyFrameInspector> INITIALIZING = ScopedValue.newInstance();
 
   private final Channel channel;
   private final AccessControl accessControl;
@@ -103,7 +101,7 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
     return new ServerTransportFilter() {
       @Override
       public Attributes transportReady(Attributes others) {
-        return Objects.requireNonNull(INITIALIZING.get()).ready(others);
+        return INITIALIZING.get().ready(others);
       }
     };
   }
@@ -243,13 +241,8 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
   private void forward(ChannelHandlerContext context, ByteBuf bytes) {
     if (isReady) {
       context.fireChannelRead(bytes);
-      return;
-    }
-    INITIALIZING.set(this);
-    try {
-      context.fireChannelRead(bytes);
-    } finally {
-      INITIALIZING.remove();
+    } else {
+      ScopedValue.where(INITIALIZING, this).run(() -> context.fireChannelRead(bytes));
     }
   }
 
@@ -302,7 +295,8 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
     try {
       Future<?> scheduled = channel.eventLoop().schedule(task, nanos, TimeUnit.NANOSECONDS);
       return () -> scheduled.cancel(false);
-    } catch (RejectedExecutionException closed) {
+    } catch (RejectedExecutionException _) {
+      // The event loop has shut down.
       return () -> {};
     }
   }

@@ -83,7 +83,8 @@ public final class StreamAdmission {
               && unix.getMaxFileDescriptorCount() > 0
           ? unix.getMaxFileDescriptorCount()
           : Long.MAX_VALUE;
-    } catch (LinkageError withoutJdkManagement) {
+    } catch (LinkageError _) {
+      // The runtime lacks the module jdk.management.
       return Long.MAX_VALUE;
     }
   }

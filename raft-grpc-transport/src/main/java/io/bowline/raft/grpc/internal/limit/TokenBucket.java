@@ -28,6 +28,6 @@ final class TokenBucket {
    * capacity.
    */
   void add(double delta) {
-    tokens = Math.max(-capacity, Math.min(capacity, tokens + delta));
+    tokens = Math.clamp(tokens + delta, -capacity, capacity);
   }
 }

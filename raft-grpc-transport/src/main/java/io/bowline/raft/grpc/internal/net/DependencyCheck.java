@@ -25,7 +25,7 @@ public final class DependencyCheck {
       // An older protobuf than the stated minimum may work, so try it instead of its version.
       var _ = MemberAddresses.getDefaultInstance().toByteArray();
       // Guava's futures are in a jar of their own, which gRPC first needs for a connection.
-      Object unusedFuture = SettableFuture.create();
+      var _ = SettableFuture.create();
     } catch (LinkageError | UnsupportedOperationException e) {
       throw new IllegalStateException(describeIncompatibility(e), e);
     }

@@ -80,7 +80,8 @@ final class CertificateChains {
     try {
       certificate.verify(issuer.getPublicKey());
       return true;
-    } catch (GeneralSecurityException signedByAnotherKey) {
+    } catch (GeneralSecurityException _) {
+      // Another key has signed it.
       return false;
     }
   }

@@ -79,7 +79,8 @@ public final class CertifiedKey extends X509ExtendedKeyManager {
       verifier.initVerify(certificate.getPublicKey());
       verifier.update(CHALLENGE);
       return verifier.verify(signature);
-    } catch (InvalidKeyException | SignatureException otherKeyType) {
+    } catch (InvalidKeyException | SignatureException _) {
+      // The key is of another type.
       return false;
     }
   }

@@ -242,12 +242,7 @@ public final class TlsContext {
   private static ScheduledThreadPoolExecutor reader() {
     ScheduledThreadPoolExecutor reader =
         new ScheduledThreadPoolExecutor(
-            1,
-            task -> {
-              Thread thread = new Thread(task, "bowline-certificates");
-              thread.setDaemon(true);
-              return thread;
-            });
+            1, Thread.ofPlatform().daemon().name("bowline-certificates").factory());
     reader.setRemoveOnCancelPolicy(true);
     reader.setKeepAliveTime(5, TimeUnit.SECONDS);
     reader.allowCoreThreadTimeOut(true);

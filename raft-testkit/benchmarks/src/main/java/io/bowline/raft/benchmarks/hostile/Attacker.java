@@ -82,9 +82,7 @@ final class Attacker {
   }
 
   private static void daemon(Runnable task) {
-    Thread thread = new Thread(task);
-    thread.setDaemon(true);
-    thread.start();
+    Thread.ofPlatform().daemon().start(task);
   }
 
   private String stop() {

@@ -215,16 +215,15 @@ final class RawHttp2Connection implements AutoCloseable {
         ByteBuffer.allocate(6).putShort((short) 4).putInt(Integer.MAX_VALUE).array());
     frame(8, 0, 0, ByteBuffer.allocate(4).putInt(1 << 30).array());
     plain.setSoTimeout(0);
-    Thread reader =
-        new Thread(() -> {
+    Thread.ofPlatform()
+        .daemon()
+        .start(() -> {
           try {
             socket.getInputStream().transferTo(OutputStream.nullOutputStream());
           } catch (IOException ended) {
             close();
           }
         });
-    reader.setDaemon(true);
-    reader.start();
   }
 
   /** Closes the connection with a TCP reset. */

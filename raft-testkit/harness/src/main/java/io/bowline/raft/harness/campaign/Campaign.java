@@ -145,10 +145,7 @@ public final class Campaign {
   private CampaignReport run() {
     List<Thread> threads = new ArrayList<>();
     for (int i = 1; i < settings.workers; i++) {
-      Thread thread = new Thread(this::work, "campaign-" + i);
-      thread.setDaemon(true);
-      thread.start();
-      threads.add(thread);
+      threads.add(Thread.ofPlatform().daemon().name("campaign-" + i).start(this::work));
     }
     work();
     for (Thread thread : threads) {

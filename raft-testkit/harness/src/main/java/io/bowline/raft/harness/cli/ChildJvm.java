@@ -37,9 +37,7 @@ final class ChildJvm implements AutoCloseable {
 
   private ChildJvm(Process process) {
     this.process = process;
-    Thread reader = new Thread(this::read, "child-reader");
-    reader.setDaemon(true);
-    reader.start();
+    Thread.ofPlatform().daemon().name("child-reader").start(this::read);
   }
 
   /** Starts {@code main} and redirects its standard error to {@code errors}. */
@@ -142,9 +140,7 @@ final class ChildJvm implements AutoCloseable {
    */
   static BlockingQueue<String> listenToParent() {
     BlockingQueue<String> received = new LinkedBlockingQueue<>();
-    Thread watch = new Thread(() -> listenToParent(received), "parent-watch");
-    watch.setDaemon(true);
-    watch.start();
+    Thread.ofPlatform().daemon().name("parent-watch").start(() -> listenToParent(received));
     return received;
   }
 

@@ -268,11 +268,11 @@ class DivergenceTest {
     long after = cluster.get(leader::status).lastIndex();
     List<CompletableFuture<Outcome<StateHash>>> calls = new ArrayList<>();
     cluster.simulation.run(() -> {
-      var unusedBefore = leader.propose("add");
+      var _ = leader.propose("add");
       for (int slot = 0; slot < 3; slot++) {
         calls.add(node(slot).admin().hashState(after, bytes -> {}));
       }
-      var unusedAfter = leader.propose("add");
+      var _ = leader.propose("add");
     });
     return calls.stream().map(call -> cluster.get(() -> call)).toList();
   }

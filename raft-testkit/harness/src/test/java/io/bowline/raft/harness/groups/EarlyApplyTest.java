@@ -459,10 +459,10 @@ class EarlyApplyTest {
     start(Layout.GROUP_DIRECTORY, state, 2);
     GroupId other = GroupId.of("g1");
     stall();
-    var unused = propose(other, "stalls");
+    var _ = propose(other, "stalls");
     run(20);
     for (int i = 0; i < 6; i++) {
-      unused = propose(other, "x".repeat(state == State.HEAP ? 3 * MIB : MIB / 2));
+      var _ = propose(other, "x".repeat(state == State.HEAP ? 3 * MIB : MIB / 2));
       run(20);
     }
     leader.disk.full(true);

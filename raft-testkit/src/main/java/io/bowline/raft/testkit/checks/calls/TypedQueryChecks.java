@@ -181,7 +181,8 @@ public final class TypedQueryChecks {
       return handler.type().name().equals(type.name())
           ? ((QueryType.Handler<Q, A>) handler).answerer().answer(request)
           : null;
-    } catch (Exception refused) {
+    } catch (Exception _) {
+      // The service refuses the query.
       return null;
     }
   }
@@ -231,7 +232,7 @@ public final class TypedQueryChecks {
               checked.complete(outcome);
             }
           });
-      var unusedToo = checked.whenComplete((outcome, cancellation) -> started.cancel(false));
+      var _ = checked.whenComplete((outcome, cancellation) -> started.cancel(false));
       return checked;
     }
 

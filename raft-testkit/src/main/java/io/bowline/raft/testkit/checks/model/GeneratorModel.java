@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * it. It serves one run, and is not thread-safe.
  */
 public final class GeneratorModel<C, R> {
-  /** Reaches a generator however the user has wrapped it. Set only during {@link #generate}. */
-  private static final ThreadLocal<GeneratorModel<?, ?>> CURRENT = new ThreadLocal<>();
+  /** Reaches a generator however the user has wrapped it. Bound only during {@link #generate}. */
+  private static final ScopedValue<GeneratorModel<?, ?>> CURRENT = ScopedValue.newInstance();
 
   private record Applied(
       ByteBuffer command,
@@ -71,23 +71,17 @@ public final class GeneratorModel<C, R> {
 
   /** Runs a generator, which may call {@link #currentState}. */
   public <T extends @Nullable Object> T generate(Supplier<T> generator) {
-    CURRENT.set(this);
-    try {
-      return generator.get();
-    } finally {
-      CURRENT.remove();
-    }
+    return ScopedValue.where(CURRENT, this).call(generator::get);
   }
 
   /** Returns the state for the generator that runs on this thread. */
   public static Object currentState() {
-    GeneratorModel<?, ?> current = CURRENT.get();
-    if (current == null) {
+    if (!CURRENT.isBound()) {
       throw new IllegalStateException(
           "only a simulation can call a generator from withModel: pass it to asking, querying or"
               + " reading");
     }
-    return current.catchUp();
+    return CURRENT.get().catchUp();
   }
 
   private Object catchUp() {
@@ -113,7 +107,8 @@ public final class GeneratorModel<C, R> {
       }
       Object after = reply == null ? null : single.step(now, request, reply);
       return after == null ? requireNonNull(single.step(now, request, null)) : after;
-    } catch (RuntimeException | AssertionError ofAnotherVersion) {
+    } catch (RuntimeException | AssertionError _) {
+      // The command belongs to another version.
       return before;
     }
   }

@@ -215,7 +215,7 @@ final class CrashingDisk implements Disk {
      * are atomic.
      */
     private int tornLength(ByteBuffer source, long position) {
-      int sectors = (source.remaining() + SECTOR - 1) / SECTOR;
+      int sectors = Math.ceilDiv(source.remaining(), SECTOR);
       int end = sectors / 2 * SECTOR;
       int bytes = end - (int) (position % SECTOR);
       return Math.max(0, Math.min(bytes, source.remaining()));

@@ -289,10 +289,10 @@ public abstract class TransportConformance extends TransportClusterContract {
     List<Long> accepted = new ArrayList<>();
 
     CompletableFuture<Boolean> filling = new CompletableFuture<>();
-    Thread filler =
-        new Thread(() -> filling.complete(fillSendQueue(n1, n2, accepted)), "conformance-filler");
-    filler.setDaemon(true);
-    filler.start();
+    Thread.ofPlatform()
+        .daemon()
+        .name("conformance-filler")
+        .start(() -> filling.complete(fillSendQueue(n1, n2, accepted)));
     assertTrue(await(filling::isDone, patience()), "send() blocked on a slow peer");
     assertTrue(
         filling.join(),

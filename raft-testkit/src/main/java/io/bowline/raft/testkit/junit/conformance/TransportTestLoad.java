@@ -120,8 +120,8 @@ final class TransportTestLoad implements AutoCloseable {
       byte[] command = nextPayload();
       byte[] query = nextPayload();
       ReadMode mode = random.nextBoolean() ? ReadMode.linearizable() : ReadMode.anyMember();
-      var unused = track(Kind.COMMAND, group, command, client.submit(command));
-      unused = track(Kind.QUERY, group, query, client.query(query, mode));
+      var _ = track(Kind.COMMAND, group, command, client.submit(command));
+      var _ = track(Kind.QUERY, group, query, client.query(query, mode));
     });
   }
 

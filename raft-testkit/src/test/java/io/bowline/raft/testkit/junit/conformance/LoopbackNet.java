@@ -20,11 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LoopbackNet {
   private static final ThreadFactory THREADS =
-      task -> {
-        Thread thread = new Thread(task, "loopback");
-        thread.setDaemon(true);
-        return thread;
-      };
+      Thread.ofPlatform().daemon().name("loopback").factory();
 
   /** Idle threads end soon, because no test closes its network, and thousands would pile up. */
   final ExecutorService pool =

@@ -110,7 +110,8 @@ final class Operator {
     List<Path> archives = isKeeper ? archives(directory) : List.of();
     try {
       return recovery.report(log, database, backups, archives, null, null, null, null);
-    } catch (IllegalArgumentException | DirectoryRefusedException lacksNames) {
+    } catch (IllegalArgumentException | DirectoryRefusedException _) {
+      // The files lack the names of the cluster, group or node.
       return recovery.report(
           log,
           database,

@@ -63,7 +63,8 @@ public record DamagedLogInventory(
             .groups()
             .forEach((group, log) -> groups.put(log.owner, group));
         isComplete = true;
-      } catch (StorageException corrupt) {
+      } catch (StorageException _) {
+        // The log is corrupt.
         SalvagedLog remains = SalvagedLog.read(disk, directory, cluster, node);
         remains.unverifiedReplicas().forEach(one -> replicas.put(one, "replica " + one));
         for (SalvagedReplica replica : remains.replicas()) {

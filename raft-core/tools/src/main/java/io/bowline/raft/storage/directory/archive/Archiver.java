@@ -97,10 +97,9 @@ public final class Archiver implements Closeable {
   }
 
   /** Records that a folder's group is destroyed. Fails if an archiver has the folder open. */
-  @SuppressWarnings("try") // the resource only holds the lock
   public static void recordDestruction(Archive folder) throws IOException {
     Disk disk = folder.files().disk();
-    try (Closeable lock = lock(disk, folder.folder(), folder.group())) {
+    try (var _ = lock(disk, folder.folder(), folder.group())) {
       FolderManifest manifest = FolderManifest.read(disk, folder.folder());
       // A diverged folder lacks the group's last state, so its check must keep failing.
       if (manifest != null && manifest.state() == FolderManifest.State.FOLLOWING) {
@@ -249,7 +248,7 @@ public final class Archiver implements Closeable {
     EntryBatch entries = all.isEmpty() ? all : all.cut(after + 1, ArchiveFolder.SEGMENT_BYTES);
     long last = after + entries.count();
     ArchiveSegment tail = folder.segments.tail();
-    long clock = Math.max(0, Math.min(chooseClock(folder, now), FieldCodec.MAX_NUMBER));
+    long clock = Math.clamp(chooseClock(folder, now), 0, FieldCodec.MAX_NUMBER);
     boolean clocksAgree = Math.abs(skew) <= MAX_DATING_SKEW_MILLIS;
     // A reply that was merely delayed must not make a backup seem older than it is.
     clockOffset = now - clock > MAX_PRUNING_SKEW_MILLIS ? clock - now : Math.max(0, clock - now);
@@ -406,7 +405,7 @@ public final class Archiver implements Closeable {
   /** Creates the file for a backup. The caller must close the result before it begins another. */
   public synchronized PendingBackup beginBackup(long now) throws IOException {
     lastAttempt = now;
-    backoffMillis = Math.min(MAX_BACKOFF_MILLIS, Math.max(1_000, 2 * backoffMillis));
+    backoffMillis = Math.clamp(2 * backoffMillis, 1_000, MAX_BACKOFF_MILLIS);
     if (open == null || backupRunning) {
       throw new StorageException("no backup of group '" + group + "' is due");
     }

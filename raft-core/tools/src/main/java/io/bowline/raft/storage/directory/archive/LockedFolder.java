@@ -85,7 +85,8 @@ final class LockedFolder {
     try {
       BackupFormat.verifyLength(files.disk(), backup.file());
       return segments.hasSealedEntriesAfter(backup.last().index());
-    } catch (NoSuchFileException | StorageException lostOrTruncated) {
+    } catch (NoSuchFileException | StorageException _) {
+      // A segment is lost or truncated.
       return false;
     }
   }

@@ -197,7 +197,8 @@ class ArchiveWindowTest {
                   new Committed<>(
                       id, last, new AppliedEntries(live.entries(next, last), now, now * 1_000_000)),
                   now);
-        } catch (NoSuchFileException lostOpenSegment) {
+        } catch (NoSuchFileException _) {
+          // The open segment is lost.
           assertThat(hasLoss).isTrue();
         }
       }

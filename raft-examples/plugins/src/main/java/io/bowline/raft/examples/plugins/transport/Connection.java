@@ -242,7 +242,8 @@ final class Connection {
     try {
       // Closing an SSLSocket waits for a blocked write, which must not stop the timer or a sender.
       closer.execute(this::closeStream);
-    } catch (RejectedExecutionException | OutOfMemoryError noThread) {
+    } catch (RejectedExecutionException | OutOfMemoryError _) {
+      // No thread can be started.
       closeStream();
     }
   }

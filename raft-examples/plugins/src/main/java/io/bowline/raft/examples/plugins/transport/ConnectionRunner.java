@@ -39,9 +39,7 @@ final class ConnectionRunner {
   }
 
   static Thread daemon(Runnable task) {
-    Thread thread = new Thread(task, "stream-transport");
-    thread.setDaemon(true);
-    return thread;
+    return Thread.ofPlatform().daemon().name("stream-transport").unstarted(task);
   }
 
   /**

@@ -71,7 +71,8 @@ final class PeerDialer implements Runnable {
             finishAttempt() ? MIN_BACKOFF_MILLIS : Math.min(2 * backoffMillis, MAX_BACKOFF_MILLIS);
         Thread.sleep(backoffMillis);
       }
-    } catch (InterruptedException transportClosed) {
+    } catch (InterruptedException _) {
+      // The transport is closed.
       Thread.currentThread().interrupt();
     }
   }

@@ -102,7 +102,8 @@ public final class StreamTransport implements Transport, ClientTransportProvider
           }
         }
       }
-    } catch (InterruptedException transportClosed) {
+    } catch (InterruptedException _) {
+      // The transport is closed.
       Thread.currentThread().interrupt();
     }
   }

@@ -15,7 +15,6 @@ import io.bowline.raft.storage.directory.disaster.host.DatabaseClient.Descriptio
 import io.bowline.raft.storage.directory.disaster.host.DatabaseFolders.Found;
 import io.bowline.raft.storage.directory.disaster.host.LogStore.Logs;
 import io.bowline.raft.storage.directory.disaster.host.LogStore.Owner;
-import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -65,12 +64,11 @@ public final class Reporter {
   }
 
   /** Takes the options of {@code bowline disaster report}. */
-  @SuppressWarnings("try") // the lock is held but never referenced
   public Report report(
       Owner given, @Nullable String database, List<String> backups, List<Path> archives)
       throws IOException {
     resolver.requireLogDirectory();
-    try (Closeable lock = logs.lock(path)) {
+    try (var _ = logs.lock(path)) {
       Owner earlier = Owner.UNKNOWN;
       for (ApplyFolder folder : ApplyFolder.findAll(disk, path)) {
         earlier = Owner.of(folder.readSummary().owner());
