@@ -36,8 +36,9 @@ class DocSamplesTest {
       List.of("raft-core", "raft-grpc-transport", "raft-testkit", "raft-examples");
   private static final Pattern BLOCK = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
 
+  /** Matches a code block in HTML or in a Markdown comment. */
   private static final Pattern JAVADOC_EXAMPLE =
-      Pattern.compile("<pre>\\{@code\n(.*?)}</pre>", Pattern.DOTALL);
+      Pattern.compile("(?:<pre>\\{@code|/// ```\\w*)\n(.+?)(?:}</pre>|```)", Pattern.DOTALL);
 
   /**
    * The imports and variables that a sample may use without declaring them. The guides link here
@@ -177,7 +178,7 @@ class DocSamplesTest {
     Matcher example = JAVADOC_EXAMPLE.matcher(Files.readString(source));
 
     assertThat(example.find()).as("%s has an example", source).isTrue();
-    assertThat(compilerErrors(example.group(1).replaceAll("(?m)^ \\*", ""))).isEmpty();
+    assertThat(compilerErrors(example.group(1).replaceAll("(?m)^ *(\\*|///)", ""))).isEmpty();
   }
 
   @Test
