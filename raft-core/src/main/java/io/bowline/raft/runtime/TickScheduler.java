@@ -123,7 +123,7 @@ final class TickScheduler implements LeaderServices.Service {
     try {
       OptionalLong next = nextDeadline.call();
       failures.clear(Work.TICK, NEXT_DEADLINE);
-      return next.isEmpty() ? NONE : Math.max(0, Math.min(UNREACHABLE, next.getAsLong()));
+      return next.isEmpty() ? NONE : Math.clamp(next.getAsLong(), 0, UNREACHABLE);
     } catch (Exception | Error e) {
       if (!store.onReadFailed(e)) {
         environment.guard().reportException("the state machine's nextDeadline", e);
