@@ -849,7 +849,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
    * Starts the shutdown. The future completes on one of the node's own threads, so user code, which
    * might block that thread, must not be chained to it.
    */
-  CompletableFuture<@Nullable Void> beginClose(Duration timeout) {
+  CompletableFuture<?> beginClose(Duration timeout) {
     StackSpaceProbe.require();
     CompletableFuture<@Nullable Void> closed =
         runtime.close(TimeUnit.NANOSECONDS.convert(timeout) / 2);

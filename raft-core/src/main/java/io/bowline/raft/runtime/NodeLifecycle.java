@@ -79,7 +79,7 @@ final class NodeLifecycle {
   private final CompletableFuture<@Nullable Void> logClosed = new CompletableFuture<>();
   private final CompletableFuture<@Nullable Void> applyStopped = new CompletableFuture<>();
   private final CompletableFuture<@Nullable Void> closeRequested = new CompletableFuture<>();
-  private final CompletableFuture<@Nullable Void> closed;
+  private final CompletableFuture<?> closed;
   private final AtomicReference<State> state = new AtomicReference<>(State.OPEN);
 
   /** Set once, before the state becomes {@code STOPPING}. */
@@ -220,7 +220,7 @@ final class NodeLifecycle {
       closeNow();
     }
     closeRequested.complete(null);
-    return closed.copy();
+    return closed.thenApply(_ -> null);
   }
 
   private boolean leadsOtherVoters() {
