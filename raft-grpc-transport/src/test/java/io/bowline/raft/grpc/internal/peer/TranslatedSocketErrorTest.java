@@ -16,31 +16,37 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that fast failover recognizes a dead peer when the C library speaks German. */
 @Tag("slow")
 @EnabledOnOs(OS.LINUX)
 class TranslatedSocketErrorTest {
   @Test
-  void refusedAndResetConnectionsAreRecognized() throws Exception {
+  void refusedAndResetConnectionsAreRecognized(@TempDir Path locales) throws Exception {
+    // The C library chooses its messages by the locale's name, and few machines have a German one.
+    Files.createSymbolicLink(locales.resolve("de_DE.UTF-8"), Path.of("/usr/lib/locale/C.utf8"));
     ProcessBuilder builder =
         new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-cp",
             System.getProperty("java.class.path"),
             getClass().getName());
-    builder.environment().putAll(Map.of("LC_ALL", "C.UTF-8", "LANGUAGE", "de"));
+    builder
+        .environment()
+        .putAll(Map.of("LOCPATH", locales.toString(), "LC_ALL", "de_DE.UTF-8", "LANGUAGE", "de"));
     Process child = builder.redirectErrorStream(true).start();
     String output = new String(child.getInputStream().readAllBytes(), UTF_8);
 
     assertThat(output).contains("refused=true reset=true");
-    assumeTrue(output.contains("abgelehnt"), "the C library did not translate its messages");
+    assumeTrue(output.contains("abgelehnt"), "needs the German messages of the C library");
   }
 
   public static void main(String[] args) throws IOException {

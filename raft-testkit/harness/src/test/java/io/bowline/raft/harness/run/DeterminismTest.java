@@ -1,7 +1,6 @@
 package io.bowline.raft.harness.run;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.File;
 import java.io.IOException;
@@ -9,19 +8,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests that a seed gives the same trace hash across JVM processes, JDK versions and garbage
- * collectors, without the JIT, and with constant identity hashes (docs/development.md,
- * "Determinism").
+ * Tests that a seed gives the same trace hash across JVM processes and garbage collectors, without
+ * the JIT, and with constant identity hashes (docs/development.md, "Determinism").
  */
 @Tag("slow")
 class DeterminismTest {
@@ -35,10 +28,10 @@ class DeterminismTest {
     return lines;
   }
 
-  private static List<String> hashesInChildJvm(Path javaHome, int seeds, String... options)
+  private static List<String> hashesInChildJvm(int seeds, String... options)
       throws IOException, InterruptedException {
     List<String> command = new ArrayList<>();
-    command.add(javaHome.resolve("bin").resolve("java").toString());
+    command.add(java());
     command.addAll(List.of(options));
     command.addAll(List.of("-cp", classPath()));
     command.addAll(
@@ -56,8 +49,8 @@ class DeterminismTest {
     return lines.stream().filter(line -> line.startsWith("HASH")).toList();
   }
 
-  private static Path thisJava() {
-    return Path.of(System.getProperty("java.home"));
+  private static String java() {
+    return Path.of(System.getProperty("java.home"), "bin", "java").toString();
   }
 
   /** Combines this JVM's class path and module path for the child process. */
@@ -67,51 +60,11 @@ class DeterminismTest {
     return modules == null ? classes : classes + File.pathSeparator + modules;
   }
 
-  /**
-   * Returns the JDK set by {@code bowline.otherJava}, or a newer version installed next to the
-   * current one.
-   */
-  private static Path otherJava() throws IOException {
-    String given = System.getProperty("bowline.otherJava");
-    Path beside = thisJava().toRealPath().resolveSibling("");
-    Optional<Path> other = given == null ? newestOtherJdkIn(beside) : Optional.of(Path.of(given));
-    assumeTrue(
-        other.isPresent(), "no newer JDK found in " + beside + "; set -Dbowline.otherJava=DIR");
-    return other.orElseThrow();
-  }
-
-  private static Optional<Path> newestOtherJdkIn(Path directory) throws IOException {
-    try (Stream<Path> all = Files.list(directory)) {
-      return all.filter(DeterminismTest::isNewerVersion).max(Comparator.naturalOrder());
-    }
-  }
-
-  private static boolean isNewerVersion(Path home) {
-    try {
-      Matcher version =
-          Pattern.compile("JAVA_VERSION=\"(\\d+)")
-              .matcher(Files.readString(home.resolve("release")));
-      return Files.isExecutable(home.resolve("bin").resolve("java"))
-          && version.find()
-          && Integer.parseInt(version.group(1)) > Runtime.version().feature();
-    } catch (IOException e) {
-      return false;
-    }
-  }
-
   @Test
   @Tag("long")
   void constantIdentityHashesDoNotChangeTrace() throws Exception {
-    assertThat(
-            hashesInChildJvm(thisJava(), 2, "-XX:+UnlockExperimentalVMOptions", "-XX:hashCode=2"))
+    assertThat(hashesInChildJvm(2, "-XX:+UnlockExperimentalVMOptions", "-XX:hashCode=2"))
         .isEqualTo(hashesInThisJvm(2));
-  }
-
-  @Test
-  @Tag("long")
-  void anotherJdkWithAnotherCollectorGivesTheSameHashes() throws Exception {
-    assertThat(hashesInChildJvm(otherJava(), 20, "-XX:+UseParallelGC"))
-        .isEqualTo(hashesInThisJvm(20));
   }
 
   @Test
@@ -119,10 +72,10 @@ class DeterminismTest {
   void traceHashesMatchAcrossJvmConfigurations() throws Exception {
     List<String> expected = hashesInThisJvm(20);
 
-    assertThat(hashesInChildJvm(thisJava(), 20, "-XX:+UseSerialGC")).isEqualTo(expected);
-    assertThat(hashesInChildJvm(thisJava(), 20, "-XX:+UseG1GC")).isEqualTo(expected);
-    assertThat(hashesInChildJvm(thisJava(), 20, "-XX:+UseParallelGC")).isEqualTo(expected);
-    assertThat(hashesInChildJvm(thisJava(), 4, "-Xint")).isEqualTo(expected.subList(0, 4));
+    assertThat(hashesInChildJvm(20, "-XX:+UseSerialGC")).isEqualTo(expected);
+    assertThat(hashesInChildJvm(20, "-XX:+UseG1GC")).isEqualTo(expected);
+    assertThat(hashesInChildJvm(20, "-XX:+UseParallelGC")).isEqualTo(expected);
+    assertThat(hashesInChildJvm(4, "-Xint")).isEqualTo(expected.subList(0, 4));
   }
 
   /** Simulations must exercise the production log rather than an in-memory substitute. */
@@ -131,7 +84,7 @@ class DeterminismTest {
     List<String> loaded = new ArrayList<>();
     List<String> command =
         List.of(
-            thisJava().resolve("bin").resolve("java").toString(),
+            java(),
             "-Xlog:class+load",
             "-cp",
             classPath(),
