@@ -7,7 +7,7 @@ import io.bowline.raft.model.GroupId;
 import java.util.List;
 
 final class Client {
-  public static void main(String[] guests) throws InterruptedException {
+  void main(String[] guests) throws InterruptedException {
     try (GrpcClientTransport transport = GrpcClientTransport.plaintext();
         var client =
             RaftClient.builder()
@@ -17,10 +17,8 @@ final class Client {
                 .transport(transport)
                 .open()) {
       for (String guest : guests) {
-        System.out.println(guest + ": " + client.submitAndWait(Visits.VISIT, guest).orElseThrow());
+        IO.println(guest + ": " + client.submitAndWait(Visits.VISIT, guest).orElseThrow());
       }
     }
   }
-
-  private Client() {}
 }

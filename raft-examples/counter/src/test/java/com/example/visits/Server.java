@@ -11,7 +11,7 @@ import java.nio.file.Path;
 final class Server {
   private static final String HOSTS = "n1=127.0.0.1:7101, n2=127.0.0.1:7102, n3=127.0.0.1:7103";
 
-  public static void main(String[] args) throws Exception {
+  void main(String[] args) throws Exception {
     if (args.length != 2) {
       throw new IllegalArgumentException("usage: Server ID HOST:PORT");
     }
@@ -32,6 +32,4 @@ final class Server {
       Thread.currentThread().join(); // Runs until Ctrl-C or SIGTERM.
     }
   }
-
-  private Server() {}
 }

@@ -36,7 +36,6 @@ final class ChaosCluster implements AutoCloseable {
           "-XX:+UseSerialGC",
           // By default, three of four full GCs leave dead objects that count as used heap.
           "-XX:MarkSweepAlwaysCompactCount=1",
-          "-Xshare:auto",
           "-Xmx512m",
           "-Dbowline.log=WARN");
 

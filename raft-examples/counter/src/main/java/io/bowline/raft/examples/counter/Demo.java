@@ -41,7 +41,7 @@ final class Demo implements Callable<Integer> {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final long POLL_NANOS = 20_000_000;
   private static final List<String> FAST_START_FLAGS =
-      List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto", "-Xmx256m");
+      List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx256m");
 
   @Parameters(
       paramLabel = "FILE",

@@ -46,7 +46,7 @@ final class Counter implements StateMachine<Long, Long>, Snapshottable {
     total = new DataInputStream(in).readLong();
   }
 
-  public static void main(String[] args) throws Exception {
+  static void main(String[] args) throws Exception {
     if (args.length != 3) {
       throw new IllegalArgumentException(USAGE);
     }

@@ -9,7 +9,7 @@ import java.time.Duration;
 import java.util.List;
 
 final class CounterClient {
-  public static void main(String[] amounts) throws InterruptedException {
+  void main(String[] amounts) throws InterruptedException {
     try (var grpc = GrpcClientTransport.plaintext();
         var client =
             RaftClient.builder()
@@ -24,9 +24,7 @@ final class CounterClient {
       for (String amount : amounts) {
         client.submitAndWait(Long.parseLong(amount)).orElseThrow();
       }
-      System.out.println("total " + client.queryAndWait(0L).orElseThrow());
+      IO.println("total " + client.queryAndWait(0L).orElseThrow());
     }
   }
-
-  private CounterClient() {}
 }
