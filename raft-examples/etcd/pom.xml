@@ -20,6 +20,6 @@
   </dependencies>
   <build><plugins>
     <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId>
-      <configuration><commandlineArgs>-cp %classpath io.bowline.raft.examples.etcd.EtcdMain ${etcd}</commandlineArgs></configuration></plugin>
+      <configuration><commandlineArgs>--enable-native-access=ALL-UNNAMED -cp %classpath io.bowline.raft.examples.etcd.EtcdMain ${etcd}</commandlineArgs></configuration></plugin>
   </plugins></build>
 </project>

@@ -17,6 +17,9 @@
   </dependencies>
   <build><plugins>
     <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId>
-      <configuration><arguments><argument>-cp</argument><classpath/><argument>io.bowline.raft.examples.recipes.${recipe}</argument></arguments></configuration></plugin>
+      <configuration><arguments>
+        <argument>--enable-native-access=ALL-UNNAMED</argument>
+        <argument>-cp</argument><classpath/><argument>io.bowline.raft.examples.recipes.${recipe}</argument>
+      </arguments></configuration></plugin>
   </plugins></build>
 </project>

@@ -41,7 +41,7 @@
     <dependency><groupId>org.springframework.boot</groupId><artifactId>spring-boot-autoconfigure</artifactId><version>${spring-boot.oldest.version}</version><scope>test</scope></dependency>
   </dependencies>
   <build><plugins>
-    <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version>
+    <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId>
       <!-- OldLibrariesTest puts these in place of the current versions. -->
       <executions><execution><phase>generate-test-resources</phase><goals><goal>copy</goal></goals><configuration>
         <outputDirectory>${project.build.directory}/old-libraries</outputDirectory>

@@ -41,7 +41,7 @@
           <excludeDefaultDirectories>true</excludeDefaultDirectories>
           <filesets><fileset><directory>${fray.directory}</directory></fileset></filesets>
         </configuration></execution></executions></plugin>
-      <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version>
+      <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId>
         <configuration><stripVersion>true</stripVersion></configuration>
         <executions>
           <execution><id>jlink-plugin</id><phase>generate-test-resources</phase><goals><goal>copy-dependencies</goal></goals><configuration>

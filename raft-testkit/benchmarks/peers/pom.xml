@@ -32,7 +32,7 @@
     <id>run-comparison</id>
     <activation><property><name>peers</name></property></activation>
     <build><plugins>
-      <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.11.0</version>
+      <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId>
         <!-- SOFAJRaft's processes get the versions that it was released with, ahead of Bowline's. -->
         <executions><execution><phase>process-resources</phase><goals><goal>copy</goal></goals><configuration>
           <outputDirectory>${jraft.libraries}</outputDirectory>

@@ -18,7 +18,4 @@
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId><version>3.20.3</version></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>1.7.36</version></dependency>
   </dependencies>
-  <build><plugins>
-    <plugin><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version></plugin>
-  </plugins></build>
 </project>

@@ -21,6 +21,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Properties;
 import java.util.function.UnaryOperator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
@@ -118,10 +120,7 @@ class InstallTest {
     }
 
     for (String line : page.text().lines().filter(text -> text.startsWith("mvn ")).toList()) {
-      List<String> command = new ArrayList<>(List.of(line.split(" ")));
-      command.set(0, BuildCommands.maven());
-      command.add("-Dmaven.repo.local=" + repository);
-      commands.runOrFail(project, command);
+      runMaven(project, line);
     }
 
     assertThat(project.resolve("target/surefire-reports/CounterSimTest.txt"))
@@ -138,6 +137,30 @@ class InstallTest {
             Stream.of("protocol", "support", "storage", "client", "core"), Stream.of(others))
         .map(module -> "raft-" + module + "-" + VERSION + ".jar")
         .toList();
+  }
+
+  @Test
+  void readmeProgramSurvivesAFailoverOnPlainRaftWithoutAJvmWarning() throws Exception {
+    String readme = TutorialPage.read("README.md").text();
+    Matcher command = Pattern.compile("Run it with `(mvn .* -pl (\\S+) .*?)`").matcher(readme);
+    assertThat(command.find()).isTrue();
+
+    String reuseClasses = " -Dmaven.compiler.useIncrementalCompilation=false";
+    runMaven(work.resolve("clone"), command.group(1) + reuseClasses);
+
+    assertThat(commands.log()).content().contains("total 5\n").doesNotContain("WARNING: ");
+    assertThat(runtimeJarsOf(command.group(2)))
+        .filteredOn(jar -> jar.startsWith(repository.resolve("io/bowline")))
+        .map(jar -> jar.getFileName().toString())
+        .containsExactlyInAnyOrderElementsOf(coreJarsAnd("grpc-transport"));
+  }
+
+  /** Runs a command line of the manual that starts with {@code mvn}. */
+  private static void runMaven(Path directory, String line) throws Exception {
+    List<String> command = new ArrayList<>(List.of(line.split(" ")));
+    command.set(0, BuildCommands.maven());
+    command.add("-Dmaven.repo.local=" + repository);
+    commands.runOrFail(directory, command);
   }
 
   @Test
@@ -201,7 +224,7 @@ class InstallTest {
     List<String> bundled = new ArrayList<>();
     List<String> named = new ArrayList<>();
     try (ZipFile shaded = new ZipFile(shadedTransport().toFile())) {
-      for (Path library : resolveShadedTransport()) {
+      for (Path library : runtimeJarsOf("raft-grpc-transport/shaded")) {
         try (ZipFile jar = new ZipFile(library.toFile())) {
           if (jar.stream().anyMatch(entry -> hasRelocatedClass(shaded, entry.getName()))) {
             bundled.add(coordinatesOf(library));
@@ -290,15 +313,16 @@ class InstallTest {
     return Path.of("target/test-classes").toAbsolutePath() + File.pathSeparator + libraries + "/*";
   }
 
-  /** Returns the jars from which Maven built the shaded transport. */
-  private static List<Path> resolveShadedTransport() throws Exception {
-    Path classPath = work.resolve("shaded-class-path.txt");
+  /** Returns the jars on the runtime class path of a module of the clone. */
+  private static List<Path> runtimeJarsOf(String module) throws Exception {
+    Path classPath = work.resolve("class-path.txt");
     commands.runOrFail(
-        work.resolve("clone/raft-grpc-transport/shaded"),
+        work.resolve("clone").resolve(module),
         List.of(
             BuildCommands.maven(),
             "-B",
-            "org.apache.maven.plugins:maven-dependency-plugin:3.8.1:build-classpath",
+            "--non-recursive",
+            "dependency:build-classpath",
             "-DincludeScope=runtime",
             "-Dmdep.outputFile=" + classPath,
             "-Dmaven.repo.local=" + repository));

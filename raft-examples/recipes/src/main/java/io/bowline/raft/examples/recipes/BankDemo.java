@@ -19,12 +19,14 @@ final class BankDemo {
     Runtime.getRuntime().addShutdownHook(new Thread(BankDemo::stopNodes));
 
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+    String options = "--enable-native-access=ALL-UNNAMED";
     String classPath = System.getProperty("java.class.path");
     var exits = new CompletableFuture<?>[ADDRESSES.size()];
     for (int i = 0; i < exits.length; i++) {
       String id = "n" + (i + 1);
       exits[i] =
-          new ProcessBuilder(java, "-cp", classPath, Bank.class.getName(), id, ADDRESSES.get(i))
+          new ProcessBuilder(
+                  java, options, "-cp", classPath, Bank.class.getName(), id, ADDRESSES.get(i))
               .directory(directory.toFile())
               .inheritIO()
               .start()

@@ -3,13 +3,6 @@ package io.bowline.raft.examples.recipes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.bowline.raft.RaftHost;
-import io.bowline.raft.grpc.GrpcTransport;
-import io.bowline.raft.model.ClusterId;
-import io.bowline.raft.model.Codec;
-import io.bowline.raft.model.GroupId;
-import io.bowline.raft.model.Membership;
-import io.bowline.raft.model.NodeId;
 import java.io.File;
 import java.io.IOException;
 import java.net.ServerSocket;
@@ -51,24 +44,7 @@ class ReadmeTest {
       }
     }
 
-    assertThat(blocks).isEqualTo(5);
-  }
-
-  @Test
-  void sampleStartsANodeAndCallsIt() throws Exception {
-    var grpc = GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build();
-    var builder = RaftHost.builder().cluster(ClusterId.of("demo")).node(NodeId.of("n1"));
-    var host = builder.transport(grpc).open();
-    var group = host.group(GroupId.of("counter"), new Counter()).directory(directory);
-    group.commands(Codec.int64()).replies(Codec.int64());
-    var client = group.bootstrap(Membership.parse("n1=" + host.address())).openClient();
-    client.submitAndWait(5L).orElseThrow();
-    long total = client.queryAndWait(0L).orElseThrow(); // 5
-
-    try (host;
-        client) {
-      assertThat(total).isEqualTo(5);
-    }
+    assertThat(blocks).isEqualTo(2);
   }
 
   private static List<String> strippedLines(String text) {
