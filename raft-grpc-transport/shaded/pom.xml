@@ -56,7 +56,7 @@
           </relocations>
           <transformers>
             <transformer implementation="org.apache.maven.plugins.shade.resource.ServicesResourceTransformer"/>
-            <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer"><resource>META-INF/bowline/THIRD-PARTY-LICENSES.txt</resource><file>${maven.multiModuleProjectDirectory}/docs/THIRD-PARTY-LICENSES.txt</file></transformer>
+            <transformer implementation="org.apache.maven.plugins.shade.resource.IncludeResourceTransformer"><resource>META-INF/bowline/THIRD-PARTY-LICENSES.txt</resource><file>${project.rootDirectory}/docs/THIRD-PARTY-LICENSES.txt</file></transformer>
           </transformers>
           <filters>
             <filter><artifact>io.bowline:raft-grpc-transport</artifact>

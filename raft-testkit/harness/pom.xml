@@ -28,7 +28,7 @@
   <build><plugins>
     <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId>
       <configuration>
-        <workingDirectory>${maven.multiModuleProjectDirectory}</workingDirectory>
+        <workingDirectory>${project.rootDirectory}</workingDirectory>
         <commandlineArgs>-cp %classpath ${main.class} ${harness}</commandlineArgs>
       </configuration></plugin>
     <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-shade-plugin</artifactId></plugin>
@@ -38,7 +38,7 @@
     <id>pit</id>
     <properties>
       <targetClasses>io.bowline.raft.core.*</targetClasses>
-      <protocol.directory>${maven.multiModuleProjectDirectory}/raft-core/protocol</protocol.directory>
+      <protocol.directory>${project.rootDirectory}/raft-core/protocol</protocol.directory>
     </properties>
     <dependencies>
       <!-- PIT mutates only a direct dependency. -->

@@ -44,7 +44,7 @@
       <plugin><groupId>org.codehaus.mojo</groupId><artifactId>exec-maven-plugin</artifactId>
         <executions><execution><phase>compile</phase><goals><goal>exec</goal></goals><configuration>
           <skip>false</skip>
-          <workingDirectory>${maven.multiModuleProjectDirectory}</workingDirectory>
+          <workingDirectory>${project.rootDirectory}</workingDirectory>
           <commandlineArgs>-XX:TieredStopAtLevel=1 "-Djraft.libraries=${jraft.libraries}" -classpath %classpath io.bowline.raft.benchmarks.peers.PeersMain ${peers}</commandlineArgs>
         </configuration></execution></executions></plugin>
     </plugins></build>
