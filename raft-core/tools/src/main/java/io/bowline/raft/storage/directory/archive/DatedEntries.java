@@ -4,8 +4,8 @@ import io.bowline.raft.protocol.EntryBatch;
 import java.time.Instant;
 
 /**
- * Archived entries and the clock of the record that dates them. Dates are in milliseconds since
- * 1970.
+ * Archived entries and the clock of the record that dates them. Dates are in milliseconds since the
+ * epoch.
  *
  * @param from the earliest date that these entries can have
  * @param clock the wall clock of the record, by which all these entries had been applied
