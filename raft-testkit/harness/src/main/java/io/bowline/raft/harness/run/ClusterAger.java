@@ -16,7 +16,7 @@ import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.runtime.session.SessionTable;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.segmented.SegmentedStorage;
+import io.bowline.raft.storage.directory.Restoration;
 import io.bowline.raft.storage.snapshot.SnapshotPace;
 import io.bowline.raft.storage.snapshot.SnapshotWriter;
 import io.bowline.raft.testkit.cluster.Cluster;
@@ -139,7 +139,7 @@ final class ClusterAger {
             young.past(),
             null);
     Method replace =
-        Class.forName(SegmentedStorage.class.getPackageName() + ".OfflineDirectory")
+        Class.forName(Restoration.class.getPackageName() + ".OfflineDirectory")
             .getDeclaredMethod("replaceIdentity", Disk.class, Path.class, Identity.class);
     replace.setAccessible(true);
     replace.invoke(null, disk, Names.DIRECTORY, aged);
