@@ -26,8 +26,7 @@ package io.bowline.raft;
  *
  * <p><b>It must be empty when the group opens,</b> unless it is a {@link DurableState} that this
  * replica has filled. A preloaded state is outside the log, so nothing makes it equal on all
- * members. Bring existing data with {@link
- * io.bowline.raft.storage.directory.Restoration#importState Restoration.importState}.
+ * members. Bring existing data with {@code Restoration.importState}, in {@code raft-tools}.
  *
  * <p>In production, also implement {@link Snapshottable}, because the log otherwise grows forever.
  *
