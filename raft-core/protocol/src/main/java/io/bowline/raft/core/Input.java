@@ -182,10 +182,10 @@ public sealed interface Input {
   record Unquiesce() implements Input {}
 
   /**
-   * Selects one voter to campaign immediately when a group starts. {@code lot} is a hash of the
-   * group ID, so all members select the same voter (protocol.md rule 39).
+   * Selects one voter to campaign immediately when a group starts. {@code groupHash} is a hash of
+   * the group ID, so all members select the same voter (protocol.md rule 39).
    */
-  record StartupElection(int lot) implements Input {}
+  record StartupElection(int groupHash) implements Input {}
 
   /** Reports the commit index that the log recorded before a restart (durability.md rule O5). */
   record StoredCommit(long index) implements Input {}

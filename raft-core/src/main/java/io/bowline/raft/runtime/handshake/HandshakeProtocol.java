@@ -51,7 +51,7 @@ final class HandshakeProtocol {
      * Performs an action that the bootstrap protocol requested, such as writing a file or setting a
      * timer. Requests to send handshake messages are not passed here.
      */
-    void perform(BootstrapEffect act);
+    void perform(BootstrapEffect effect);
 
     /**
      * Reports which replica a handshake found under this node ID. It is a member or could be added
@@ -157,20 +157,20 @@ final class HandshakeProtocol {
   }
 
   /** Performs the actions that the bootstrap protocol requested. */
-  void perform(List<BootstrapEffect> acts) {
-    for (BootstrapEffect act : acts) {
-      if (act instanceof BootstrapEffect.SendHello greet) {
-        LinkState state = links.get(greet.link());
+  void perform(List<BootstrapEffect> effects) {
+    for (BootstrapEffect effect : effects) {
+      if (effect instanceof BootstrapEffect.SendHello hello) {
+        LinkState state = links.get(hello.link());
         if (state != null) {
-          sendHello(state, greet.number());
+          sendHello(state, hello.number());
         }
-      } else if (act instanceof BootstrapEffect.Refuse refuse) {
+      } else if (effect instanceof BootstrapEffect.Refuse refuse) {
         LinkState state = links.get(refuse.link());
         if (state != null) {
           refuse(state, refuse.reason());
         }
       } else {
-        listener.perform(act);
+        listener.perform(effect);
       }
     }
   }

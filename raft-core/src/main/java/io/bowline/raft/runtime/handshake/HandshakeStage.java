@@ -455,10 +455,10 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
           protocol.onBootstrapped();
         }
         case BootstrapEffect.Excluded out -> reportFailure(config.self(), out.reason());
-        case BootstrapEffect.DuplicateNodeId twins ->
+        case BootstrapEffect.DuplicateNodeId duplicate ->
             reportFailure(
-                twins.id(),
-                "two replicas with the same node ID are connected: " + twins.addresses());
+                duplicate.id(),
+                "two replicas with the same node ID are connected: " + duplicate.addresses());
         case BootstrapEffect.SendHello _, BootstrapEffect.Refuse _ ->
             throw new AssertionError("HandshakeProtocol performs " + action);
       }

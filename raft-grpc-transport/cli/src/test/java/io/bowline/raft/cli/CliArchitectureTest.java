@@ -14,7 +14,13 @@ class CliArchitectureTest {
 
   /** Each package may use only those listed before it. */
   private static final String[] PACKAGE_ORDER = {
-    CLI + ".output", CLI + ".diagnosis", CLI + ".archive", CLI + ".remote", CLI + ".offline", CLI
+    CLI + ".view",
+    CLI + ".output",
+    CLI + ".diagnosis",
+    CLI + ".archive",
+    CLI + ".remote",
+    CLI + ".offline",
+    CLI
   };
 
   @Test

@@ -318,7 +318,7 @@ public final class GroupCommitWriter {
    * Fails all pending and future writes, because the log can no longer be trusted (durability.md
    * rule D-e).
    */
-  void poison(IOException cause) {
+  void failAll(IOException cause) {
     locked(() -> fail(cause));
     runCompletions();
   }

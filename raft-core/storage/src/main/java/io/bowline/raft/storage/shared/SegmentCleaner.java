@@ -346,7 +346,7 @@ final class SegmentCleaner {
           segments.directory);
       running.set(false);
     } else {
-      writer.poison(failure);
+      writer.failAll(failure);
     }
   }
 }

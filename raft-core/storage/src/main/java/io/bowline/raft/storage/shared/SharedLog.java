@@ -377,7 +377,7 @@ public final class SharedLog implements AutoCloseable {
       }
     } catch (IOException e) {
       if (!StorageException.isRetryable(e)) {
-        commitWriter.poison(e);
+        commitWriter.failAll(e);
       }
     }
   }

@@ -1,7 +1,7 @@
 package io.bowline.raft.cli.remote;
 
 import io.bowline.raft.cli.output.EscapingPrinter;
-import io.bowline.raft.examples.view.LiveView;
+import io.bowline.raft.cli.view.LiveView;
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.internal.net.HostPort;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.gson.JsonParser;
 import io.bowline.raft.cli.output.ResultFields;
-import io.bowline.raft.examples.view.LiveView;
+import io.bowline.raft.cli.view.LiveView;
 import io.bowline.raft.grpc.Survey;
 import io.bowline.raft.grpc.proto.GroupView;
 import io.bowline.raft.grpc.proto.HostView;

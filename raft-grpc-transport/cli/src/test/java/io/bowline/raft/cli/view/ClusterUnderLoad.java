@@ -1,4 +1,4 @@
-package io.bowline.raft.examples.view;
+package io.bowline.raft.cli.view;
 
 import static org.awaitility.Awaitility.await;
 

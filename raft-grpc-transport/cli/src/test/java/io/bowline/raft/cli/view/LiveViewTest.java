@@ -1,4 +1,4 @@
-package io.bowline.raft.examples.view;
+package io.bowline.raft.cli.view;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;

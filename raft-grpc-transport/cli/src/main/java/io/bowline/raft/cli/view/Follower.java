@@ -1,4 +1,4 @@
-package io.bowline.raft.examples.view;
+package io.bowline.raft.cli.view;
 
 import io.bowline.raft.grpc.GrpcAdmin;
 import io.bowline.raft.grpc.Survey;

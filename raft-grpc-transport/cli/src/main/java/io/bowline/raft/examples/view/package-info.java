@@ -1,9 +1,0 @@
-/**
- * A live web view of running groups. {@link io.bowline.raft.examples.view.Follower} collects status
- * and events through the nodes' admin service, and {@link io.bowline.raft.examples.view.LiveView}
- * serves them.
- */
-@NullMarked
-package io.bowline.raft.examples.view;
-
-import org.jspecify.annotations.NullMarked;
