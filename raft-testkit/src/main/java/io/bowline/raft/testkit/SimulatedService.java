@@ -17,7 +17,7 @@ import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.cluster.process.TypedQueryWorkload;
 import io.bowline.raft.testkit.cluster.settings.ClientSettings;
 import io.bowline.raft.testkit.cluster.settings.NodeSettings;
-import io.bowline.raft.testkit.engine.Life;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.service.Replica;
 import io.bowline.raft.testkit.service.Request;
 import java.time.Duration;
@@ -40,7 +40,7 @@ public final class SimulatedService<C, R> {
   /** A running client or node, with the functions that submit commands and queries to it. */
   private record Endpoint<C, R>(
       int slot,
-      Life life,
+      ProcessLifetime life,
       long timeoutNanos,
       Function<C, CompletableFuture<Outcome<R>>> commands,
       BiFunction<C, ReadMode, CompletableFuture<Outcome<R>>> queries,
@@ -229,7 +229,7 @@ public final class SimulatedService<C, R> {
   private Endpoint<C, R> client() {
     SimulatedClient<C, R> machine = (SimulatedClient<C, R>) cluster.cluster().clients().get(0);
     RaftClient<C, R> client = machine.client();
-    Life life = machine.life();
+    ProcessLifetime life = machine.life();
     if (client == null || life == null || life.isDead()) {
       throw new IllegalStateException("the client is not running");
     }
@@ -248,7 +248,7 @@ public final class SimulatedService<C, R> {
   private Endpoint<C, R> node(NodeId id) {
     SimulatedNode machine = cluster.cluster().node(cluster.cluster().slot(id));
     RaftNode<C, R> node = (RaftNode<C, R>) machine.node();
-    Life life = machine.life();
+    ProcessLifetime life = machine.life();
     if (node == null || life == null) {
       throw new IllegalStateException(id + " is not running");
     }

@@ -12,8 +12,8 @@ import io.bowline.raft.testkit.checks.calls.RecordedCall;
 import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
 import io.bowline.raft.testkit.cluster.settings.NodeSettings;
 import io.bowline.raft.testkit.engine.Event;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +34,7 @@ final class FaultFreePhaseWorkload<C, R> {
   private final Simulation simulation;
   private final CheckedCallHistory<C, R> history;
   private final int slot;
-  private final Life life;
+  private final ProcessLifetime life;
   private final RaftNode<C, R> node;
   private final Prng random;
   private final FaultFreePhases phases;
@@ -52,7 +52,7 @@ final class FaultFreePhaseWorkload<C, R> {
       ServiceRunContext<C, R> service,
       NodeSettings settings,
       int slot,
-      Life life,
+      ProcessLifetime life,
       RaftNode<C, R> node,
       Prng random) {
     this.service = service;

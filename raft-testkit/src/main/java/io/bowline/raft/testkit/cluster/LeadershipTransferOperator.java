@@ -14,9 +14,9 @@ import io.bowline.raft.testkit.checks.coverage.LeadershipTransferCoverage;
 import io.bowline.raft.testkit.checks.leader.LeadershipTransferChecks;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.cluster.process.SimulatedEnvironment;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Marks;
 import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
   /** One transfer request to one node process. */
   public final class Transfer {
     private final SimulatedNode machine;
-    private final Life life;
+    private final ProcessLifetime life;
     private final @Nullable NodeId to;
     private final long requestedAt = simulation.now();
     private final long termBefore;
@@ -41,7 +41,7 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
     private long runsSince = requestedAt;
     private @Nullable TransferOutcome outcome;
 
-    private Transfer(SimulatedNode machine, Life life, @Nullable NodeId to) {
+    private Transfer(SimulatedNode machine, ProcessLifetime life, @Nullable NodeId to) {
       this.machine = machine;
       this.life = life;
       this.to = to;
@@ -101,7 +101,7 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
   public @Nullable Transfer request(int slot, @Nullable NodeId to) {
     SimulatedNode machine = cluster.node(slot);
     RaftNode<?, ?> node = machine.node();
-    Life life = machine.life();
+    ProcessLifetime life = machine.life();
     if (node == null || life == null) {
       return null;
     }

@@ -2,8 +2,8 @@ package io.bowline.raft.testkit.cluster;
 
 import io.bowline.raft.testkit.checks.coverage.NodeCoverage;
 import io.bowline.raft.testkit.disk.DiskTiming;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Marks;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
 
 /** Injects and tracks the process pauses and disk stalls of one machine. */
@@ -38,7 +38,7 @@ public final class MachinePauses {
 
   /** Pauses the process for {@code nanos} while its clock keeps running. */
   void pause(long nanos) {
-    Life life = machine.life();
+    ProcessLifetime life = machine.life();
     if (life == null) {
       return;
     }

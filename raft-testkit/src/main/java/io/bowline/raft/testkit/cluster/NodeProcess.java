@@ -17,9 +17,9 @@ import io.bowline.raft.testkit.cluster.process.CheckingMetricsSink;
 import io.bowline.raft.testkit.cluster.process.SimulatedEnvironment;
 import io.bowline.raft.testkit.cluster.settings.NodeSettings;
 import io.bowline.raft.testkit.disk.ProcessDisk;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,21 +36,21 @@ public final class NodeProcess {
 
   private final Cluster cluster;
   private final SimulatedNode machine;
-  private final Life life;
+  private final ProcessLifetime life;
   private final ProcessDisk disk;
   private final List<ServedGroup<?, ?>> groups = new ArrayList<>();
   private @Nullable SimulatedEnvironment environment;
   private @Nullable RaftHost host;
   private int pendingBackups;
 
-  NodeProcess(Cluster cluster, SimulatedNode machine, Life life, ProcessDisk disk) {
+  NodeProcess(Cluster cluster, SimulatedNode machine, ProcessLifetime life, ProcessDisk disk) {
     this.cluster = cluster;
     this.machine = machine;
     this.life = life;
     this.disk = disk;
   }
 
-  Life life() {
+  ProcessLifetime life() {
     return life;
   }
 

@@ -10,7 +10,7 @@ import io.bowline.raft.model.MembershipOutcome.Refused;
 import io.bowline.raft.model.MembershipOutcome.Unknown;
 import io.bowline.raft.testkit.checks.model.RequestedMembershipChange;
 import io.bowline.raft.testkit.cluster.process.SimulatedEnvironment;
-import io.bowline.raft.testkit.engine.Life;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -64,10 +64,10 @@ public final class OperatorRequest {
    */
   private static final class Call {
     final SimulatedNode machine;
-    final Life life;
+    final ProcessLifetime life;
     long runsSince;
 
-    Call(SimulatedNode machine, Life life, long now) {
+    Call(SimulatedNode machine, ProcessLifetime life, long now) {
       this.machine = machine;
       this.life = life;
       this.runsSince = now;
@@ -179,7 +179,7 @@ public final class OperatorRequest {
     int leader = cluster.leaderSlot();
     SimulatedNode machine = leader < 0 ? null : cluster.node(leader);
     RaftNode<?, ?> node = machine == null ? null : machine.node();
-    Life life = machine == null ? null : machine.life();
+    ProcessLifetime life = machine == null ? null : machine.life();
     if (machine == null || node == null || life == null) {
       return;
     }

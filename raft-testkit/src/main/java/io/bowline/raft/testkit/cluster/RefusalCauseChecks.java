@@ -9,7 +9,7 @@ import io.bowline.raft.testkit.checks.calls.StarvationChecks;
 import io.bowline.raft.testkit.cluster.settings.ClientSettings;
 import io.bowline.raft.testkit.cluster.settings.ClusterSettings;
 import io.bowline.raft.testkit.cluster.settings.NodeSettings;
-import io.bowline.raft.testkit.engine.Life;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.NetworkSettings;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
@@ -134,7 +134,7 @@ public final class RefusalCauseChecks implements FaultFreeCallListener {
     SimulatedNetwork network = cluster.network();
     NetworkSettings delays = network.settings();
     long answer = ROUND_TRIP_FACTOR * (delays.minDelayNanos() + delays.meanDelayNanos());
-    Life life = cluster.clients().get(slot - settings.nodes().size()).life();
+    ProcessLifetime life = cluster.clients().get(slot - settings.nodes().size()).life();
     return client(slot).attemptNanos() < answer
         || life == null
         || life.pausedUntil() > simulation.now()

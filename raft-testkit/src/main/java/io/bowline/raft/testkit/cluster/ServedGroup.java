@@ -30,9 +30,9 @@ import io.bowline.raft.testkit.cluster.process.ObservedLeaderTask;
 import io.bowline.raft.testkit.cluster.process.ObservedStateMachine;
 import io.bowline.raft.testkit.cluster.process.TypedQueryWorkload;
 import io.bowline.raft.testkit.cluster.settings.NodeSettings;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.service.Seam;
 import io.bowline.raft.testkit.service.Served;
 import io.bowline.raft.testkit.workload.ForeignCode;
@@ -57,7 +57,7 @@ public final class ServedGroup<C, R> {
 
   private final Cluster cluster;
   private final SimulatedNode machine;
-  private final Life life;
+  private final ProcessLifetime life;
   private final ForeignCode userCode;
   private final boolean isMainGroup;
   private final ObservedStateMachine<C, R> stateMachine;
@@ -75,7 +75,7 @@ public final class ServedGroup<C, R> {
   ServedGroup(
       Cluster cluster,
       SimulatedNode machine,
-      Life life,
+      ProcessLifetime life,
       ServiceRunContext<C, R> service,
       RaftHost host,
       @Nullable HostDirectory shared,

@@ -12,9 +12,9 @@ import io.bowline.raft.testkit.cluster.process.TypedQueryWorkload;
 import io.bowline.raft.testkit.cluster.settings.ClientSettings;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.engine.Event;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.SimulatedClock;
 import io.bowline.raft.testkit.engine.Simulation;
 import java.time.Duration;
@@ -33,7 +33,7 @@ public final class SimulatedClient<C, R> {
   private final CheckedCallHistory<C, R> history;
   private final Prng random;
   private final SimulatedClock clock;
-  private @Nullable Life life;
+  private @Nullable ProcessLifetime life;
   private @Nullable RaftClient<C, R> client;
   private int startCount;
   private int inFlight;
@@ -66,7 +66,7 @@ public final class SimulatedClient<C, R> {
   }
 
   /** Returns the current or most recent process, or null before the first start. */
-  public @Nullable Life life() {
+  public @Nullable ProcessLifetime life() {
     return life;
   }
 
@@ -88,7 +88,7 @@ public final class SimulatedClient<C, R> {
     if (life != null && !life.isDead()) {
       return;
     }
-    Life fresh = new Life(slot, ++startCount);
+    ProcessLifetime fresh = new ProcessLifetime(slot, ++startCount);
     Prng own = random.split("life " + startCount);
     SimulatedDisk none = new SimulatedDisk(own, SimulatedDisk.IMMEDIATE_FSYNC);
     SimulatedEnvironment environment =
@@ -143,7 +143,7 @@ public final class SimulatedClient<C, R> {
     }
   }
 
-  private void scheduleCalls(Life process) {
+  private void scheduleCalls(ProcessLifetime process) {
     simulation.at(
         simulation.now() + random.exponential(settings.thinkNanos()),
         new Event(Event.Kind.CLIENT, process) {
@@ -156,7 +156,7 @@ public final class SimulatedClient<C, R> {
         });
   }
 
-  private void submitBurst(Life process) {
+  private void submitBurst(ProcessLifetime process) {
     int count = inFlight < settings.pipeline() ? 1 + random.nextInt(settings.pipeline()) : 0;
     count = overloaded ? Math.min(count, 1) : count;
     for (int i = 0; i < count && inFlight < settings.pipeline(); i++) {
@@ -165,7 +165,7 @@ public final class SimulatedClient<C, R> {
     scheduleCalls(process);
   }
 
-  private void submit(Life process) {
+  private void submit(ProcessLifetime process) {
     RaftClient<C, R> current = client;
     if (current == null || history.isEnded()) {
       return;
@@ -197,7 +197,7 @@ public final class SimulatedClient<C, R> {
    * Makes a call from a callback. An exception from the workload generator is rethrown in a
    * separate event, because the future would swallow it.
    */
-  private void submitFromCallback(Life process) {
+  private void submitFromCallback(ProcessLifetime process) {
     try {
       submit(process);
     } catch (RuntimeException thrown) {

@@ -36,7 +36,7 @@ public abstract class Event {
 
   private final Kind kind;
   private final int slot;
-  private final @Nullable Life life;
+  private final @Nullable ProcessLifetime life;
   private boolean cancelled;
   private long time;
   private long tieBreaker;
@@ -56,7 +56,7 @@ public abstract class Event {
    * Creates an event of a process. It is dropped if the process dies and deferred while it is
    * paused.
    */
-  public Event(Kind kind, Life life) {
+  public Event(Kind kind, ProcessLifetime life) {
     this.kind = kind;
     this.slot = life.slot();
     this.life = life;
@@ -88,7 +88,7 @@ public abstract class Event {
     return slot;
   }
 
-  @Nullable Life life() {
+  @Nullable ProcessLifetime life() {
     return life;
   }
 

@@ -198,7 +198,7 @@ public final class Simulation {
     Event event = queue.peek();
     while (event != null && event.time() <= end) {
       queue.poll();
-      Life life = event.life();
+      ProcessLifetime life = event.life();
       if (event.isCancelled()) {
         event = queue.peek();
       } else if (life != null && life.pausedUntil() > event.time()) {

@@ -35,7 +35,7 @@ public final class StageExecutor extends Event implements Executor {
    */
   public StageExecutor(
       Simulation simulation,
-      Life life,
+      ProcessLifetime life,
       int stage,
       int threads,
       long meanDelay,
@@ -168,8 +168,8 @@ public final class StageExecutor extends Event implements Executor {
     }
   }
 
-  private Life ownLife() {
-    Life life = life();
+  private ProcessLifetime ownLife() {
+    ProcessLifetime life = life();
     if (life == null) {
       throw new AssertionError("stage executor has no process");
     }

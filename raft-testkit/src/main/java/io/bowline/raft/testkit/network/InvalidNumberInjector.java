@@ -2,8 +2,8 @@ package io.bowline.raft.testkit.network;
 
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.protocol.Message;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
@@ -51,7 +51,7 @@ public final class InvalidNumberInjector {
   }
 
   /** Returns the altered message, or null if the original should be delivered. */
-  public @Nullable Message maybeAlter(Life sender, GroupId group, Message message) {
+  public @Nullable Message maybeAlter(ProcessLifetime sender, GroupId group, Message message) {
     Replacement pending = bySlot[sender.slot()];
     if (pending == null || sender.isDead() || !group.equals(Names.GROUP)) {
       return null;

@@ -5,8 +5,8 @@ import io.bowline.raft.model.Peer;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.protocol.ClientReply;
 import io.bowline.raft.protocol.Message;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
@@ -64,7 +64,7 @@ public final class MessageObservers {
    * Tells the observers that a message was delivered. They get the message as it was sent, and are
    * also told if a fault altered it on the way.
    */
-  void received(GroupId group, Life sender, int to, Message original, boolean altered) {
+  void received(GroupId group, ProcessLifetime sender, int to, Message original, boolean altered) {
     if (!group.equals(Names.GROUP)) {
       return;
     }

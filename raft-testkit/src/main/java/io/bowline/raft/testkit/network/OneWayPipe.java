@@ -1,8 +1,8 @@
 package io.bowline.raft.testkit.network;
 
 import io.bowline.raft.testkit.engine.Event;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
@@ -16,11 +16,11 @@ final class OneWayPipe {
   /** An encoded message in transit. Subclasses define how it is delivered. */
   abstract static class Packet {
     private final Event.Kind kind;
-    private final Life receiver;
+    private final ProcessLifetime receiver;
     private final byte[] bytes;
     private long id;
 
-    Packet(Event.Kind kind, Life receiver, byte[] bytes) {
+    Packet(Event.Kind kind, ProcessLifetime receiver, byte[] bytes) {
       this.kind = kind;
       this.receiver = receiver;
       this.bytes = bytes;

@@ -5,7 +5,7 @@ import io.bowline.raft.model.Refusal;
 import io.bowline.raft.protocol.ClientReply;
 import io.bowline.raft.protocol.ClientRequest;
 import io.bowline.raft.testkit.engine.Event;
-import io.bowline.raft.testkit.engine.Life;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.transport.ClientHandshakes;
 import io.bowline.raft.transport.TransportHandler;
@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class SimulatedClientTransport implements ClientTransport {
   private final SimulatedNetwork network;
-  private final Life life;
+  private final ProcessLifetime life;
   private final List<Stream> streams = new ArrayList<>();
   private final ExpiredSessionChecks sessions;
 
-  SimulatedClientTransport(SimulatedNetwork network, Life life) {
+  SimulatedClientTransport(SimulatedNetwork network, ProcessLifetime life) {
     this.network = network;
     this.life = life;
     this.sessions = new ExpiredSessionChecks(network.simulation(), life.slot());
@@ -47,7 +47,7 @@ final class SimulatedClientTransport implements ClientTransport {
   static final class Stream implements Connection, TransportHandler.ReplySink {
     private final SimulatedNetwork network;
     private final Simulation simulation;
-    private final Life client;
+    private final ProcessLifetime client;
     private final String address;
     private final Listener listener;
     private final SessionProgressChecks progress;
@@ -62,7 +62,7 @@ final class SimulatedClientTransport implements ClientTransport {
 
     Stream(
         SimulatedNetwork network,
-        Life client,
+        ProcessLifetime client,
         String address,
         Listener listener,
         ExpiredSessionChecks sessions) {
@@ -76,7 +76,7 @@ final class SimulatedClientTransport implements ClientTransport {
       this.progress = new SessionProgressChecks(simulation, client.slot());
     }
 
-    boolean belongsTo(Life life) {
+    boolean belongsTo(ProcessLifetime life) {
       return client == life || (node != null && node.life() == life);
     }
 

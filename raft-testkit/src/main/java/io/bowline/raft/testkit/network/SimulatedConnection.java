@@ -6,8 +6,8 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.engine.Event;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.transport.HandshakeMessage;
 import java.nio.charset.StandardCharsets;
@@ -90,7 +90,7 @@ final class SimulatedConnection {
         || (dialer.slot() == other && acceptor.slot() == one);
   }
 
-  boolean belongsTo(Life life) {
+  boolean belongsTo(ProcessLifetime life) {
     return dialer.life() == life || acceptor.life() == life;
   }
 
@@ -336,7 +336,7 @@ final class SimulatedConnection {
       GroupId group = envelope.group();
       SimulatedTransport receiver = connection.receiver(outwards);
       if (receiver.serves(group) && connection.link(!outwards, group).hasAdmitted(sender)) {
-        Life from = connection.receiver(!outwards).life();
+        ProcessLifetime from = connection.receiver(!outwards).life();
         receiver.received(connection, from, group, sender, envelope.message());
       }
     }

@@ -8,9 +8,9 @@ import io.bowline.raft.model.Refusal;
 import io.bowline.raft.protocol.ClientReply;
 import io.bowline.raft.protocol.ClientRequest;
 import io.bowline.raft.protocol.Message;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.transport.HandshakeMessage;
 import io.bowline.raft.transport.Transport;
@@ -172,12 +172,12 @@ public final class SimulatedNetwork {
   }
 
   /** Creates the transport for one node process. */
-  public Transport transport(Life life, String address) {
+  public Transport transport(ProcessLifetime life, String address) {
     return new SimulatedTransport(this, life, address);
   }
 
   /** Creates the transport for one client process. */
-  public ClientTransport clientTransport(Life life) {
+  public ClientTransport clientTransport(ProcessLifetime life) {
     return new SimulatedClientTransport(this, life);
   }
 
@@ -507,7 +507,7 @@ public final class SimulatedNetwork {
   /**
    * Resets the connections of a dead process, usually within 20 ms but sometimes up to 5 s later.
    */
-  public void crashed(Life life) {
+  public void crashed(ProcessLifetime life) {
     for (SimulatedConnection connection : List.copyOf(connections)) {
       if (connection.belongsTo(life)) {
         connection.breakAfter(

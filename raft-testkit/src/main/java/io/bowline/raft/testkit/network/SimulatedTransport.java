@@ -5,9 +5,9 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Peer;
 import io.bowline.raft.protocol.Message;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.ProcessDied;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.transport.HandshakeMessage;
 import io.bowline.raft.transport.LocalNode;
@@ -29,7 +29,7 @@ final class SimulatedTransport implements Transport {
   private record Route(GroupId group, Peer peer, boolean dialled, boolean forEntries) {}
 
   private final SimulatedNetwork network;
-  private final Life life;
+  private final ProcessLifetime life;
   private final String address;
 
   /** The open groups. Each value numbers the call that opened the group, from 1. */
@@ -45,13 +45,13 @@ final class SimulatedTransport implements Transport {
   private long dials;
   private long openings;
 
-  SimulatedTransport(SimulatedNetwork network, Life life, String address) {
+  SimulatedTransport(SimulatedNetwork network, ProcessLifetime life, String address) {
     this.network = network;
     this.life = life;
     this.address = address;
   }
 
-  Life life() {
+  ProcessLifetime life() {
     return life;
   }
 
@@ -275,7 +275,11 @@ final class SimulatedTransport implements Transport {
   }
 
   void received(
-      SimulatedConnection connection, Life sender, GroupId group, Peer from, Message original) {
+      SimulatedConnection connection,
+      ProcessLifetime sender,
+      GroupId group,
+      Peer from,
+      Message original) {
     Simulation simulation = network.simulation();
     Message altered = network.invalidNumbers().maybeAlter(sender, group, original);
     simulation.marks().hitIf(altered != null, NetworkCoverage.ABSURD_NUMBER);

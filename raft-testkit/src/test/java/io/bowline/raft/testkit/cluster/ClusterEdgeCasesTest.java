@@ -13,8 +13,8 @@ import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
 import io.bowline.raft.testkit.cluster.process.SimulatedEnvironment;
 import io.bowline.raft.testkit.cluster.settings.ClusterSettings;
 import io.bowline.raft.testkit.disk.ProcessDisk;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Names;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.engine.StageExecutor;
 import io.bowline.raft.testkit.faults.DirectoryFault;
@@ -129,7 +129,7 @@ class ClusterEdgeCasesTest {
     } catch (NoSuchMethodError expected) {
       assertThat(node.userCode().mayEndTheNode()).isEqualTo(Thrown.ERROR);
     }
-    Life life = node.life();
+    ProcessLifetime life = node.life();
     assertThat(life).isNotNull();
 
     assertViolation("HALT_SAYS_WHY", () -> node.halted(life, "something went wrong"));
@@ -174,10 +174,10 @@ class ClusterEdgeCasesTest {
   void invalidNumberInjectorAltersOnlyTheSelectedMessage() {
     InvalidNumberInjector injector = new InvalidNumberInjector(2);
     Message beat = new Message.Heartbeat(FIRST, 1, 2, 3, 4, 0);
-    Life member = new Life(0, 1);
+    ProcessLifetime member = new ProcessLifetime(0, 1);
     injector.schedule(0, 1, 0, Long.MAX_VALUE);
 
-    assertThat(injector.maybeAlter(new Life(1, 1), Names.GROUP, beat)).isNull();
+    assertThat(injector.maybeAlter(new ProcessLifetime(1, 1), Names.GROUP, beat)).isNull();
     assertThat(injector.maybeAlter(member, Names.NEIGHBOUR, beat)).isNull();
     // The injector leaves the first matching message unchanged.
     assertThat(injector.maybeAlter(member, Names.GROUP, beat)).isNull();

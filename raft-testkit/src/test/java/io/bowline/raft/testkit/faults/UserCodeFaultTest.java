@@ -8,8 +8,8 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.testkit.cluster.process.SimulatedEnvironment;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.SimulatedClock;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.engine.StageExecutor;
@@ -36,7 +36,7 @@ class UserCodeFaultTest {
     SimulatedDisk disk = new SimulatedDisk(random, SimulatedDisk.IMMEDIATE_FSYNC);
     return new SimulatedEnvironment(
         simulation,
-        new Life(0, 1),
+        new ProcessLifetime(0, 1),
         new SimulatedClock(0, 0),
         disk.mount(),
         random,

@@ -18,7 +18,7 @@ import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.safety.CheckerFixture;
-import io.bowline.raft.testkit.engine.Life;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.HandshakeMessage;
@@ -51,7 +51,7 @@ class SimulatedNetworkTest {
 
   /** A host that records its transport's callbacks and accepts any identity in a handshake. */
   private final class Host implements TransportHandler {
-    private final Life life;
+    private final ProcessLifetime life;
     private final Transport transport;
     private final Incarnation own;
     private final List<String> events = new ArrayList<>();
@@ -60,7 +60,7 @@ class SimulatedNetworkTest {
     private @Nullable String refusal;
 
     Host(int slot, int number) throws IOException {
-      life = new Life(slot, number);
+      life = new ProcessLifetime(slot, number);
       own = new Incarnation(slot, number);
       String address = "n" + slot + ":1";
       transport = network.transport(life, address);
@@ -372,7 +372,7 @@ class SimulatedNetworkTest {
     Host a = new Host(0, 1);
     Client client = new Client();
     ClientTransport.Connection connection =
-        network.clientTransport(new Life(2, 1)).connect("n0:1", client);
+        network.clientTransport(new ProcessLifetime(2, 1)).connect("n0:1", client);
 
     assertThat(connection.send(List.of(new ClientRequest.Query(1, GROUP, 5, Payload.EMPTY))))
         .isFalse();
@@ -390,7 +390,7 @@ class SimulatedNetworkTest {
   @Test
   void clientConnectionToDeadNodeCloses() {
     Client client = new Client();
-    network.clientTransport(new Life(2, 1)).connect("n0:1", client);
+    network.clientTransport(new ProcessLifetime(2, 1)).connect("n0:1", client);
 
     simulation.run(SECOND);
 

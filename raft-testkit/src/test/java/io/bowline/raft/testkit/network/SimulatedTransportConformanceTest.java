@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.network;
 
-import io.bowline.raft.testkit.engine.Life;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.junit.conformance.Cable;
 import io.bowline.raft.testkit.junit.conformance.TransportConformance;
@@ -26,7 +26,7 @@ class SimulatedTransportConformanceTest extends TransportConformance {
     int slot = address == null ? startCount : Integer.parseInt(address.substring(1));
     String itsAddress = "m" + slot;
     network.listen(itsAddress, slot);
-    return network.transport(new Life(slot, ++startCount), itsAddress);
+    return network.transport(new ProcessLifetime(slot, ++startCount), itsAddress);
   }
 
   @Override

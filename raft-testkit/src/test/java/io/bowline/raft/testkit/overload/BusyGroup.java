@@ -19,9 +19,9 @@ import io.bowline.raft.protocol.SessionHeader;
 import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.testkit.cluster.process.SimulatedEnvironment;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.SimulatedClock;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.NetworkSettings;
@@ -91,7 +91,7 @@ final class BusyGroup {
   }
 
   RaftClientBuilder<Integer, Integer> clientBuilder(Duration timeout) {
-    Life process = new Life(machinesUsed++, 1);
+    ProcessLifetime process = new ProcessLifetime(machinesUsed++, 1);
     return RaftClient.builder()
         .group(Names.GROUP)
         .commands(REQUESTS)
@@ -139,7 +139,7 @@ final class BusyGroup {
     }
   }
 
-  private SimulatedEnvironment environment(Life process) {
+  private SimulatedEnvironment environment(ProcessLifetime process) {
     Prng random = simulation.random("process " + process.slot() + "." + process.number());
     return new SimulatedEnvironment(
         simulation,
@@ -171,17 +171,17 @@ final class BusyGroup {
 
   private final class Node {
     private final SlowDisk disk;
-    private Life process;
+    private ProcessLifetime process;
     private RaftNode<Integer, Integer> raft;
 
     Node(int slot, SlowDisk disk) {
       this.disk = disk;
-      this.process = new Life(slot, 0);
+      this.process = new ProcessLifetime(slot, 0);
     }
 
     void start() {
       int slot = process.slot();
-      process = new Life(slot, process.number() + 1);
+      process = new ProcessLifetime(slot, process.number() + 1);
       network.resetDeadConnections();
       var host =
           RaftHost.builder()

@@ -5,7 +5,7 @@ import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.testkit.NonDurableMemoryStorage;
 import io.bowline.raft.testkit.engine.Event;
-import io.bowline.raft.testkit.engine.Life;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
@@ -35,7 +35,7 @@ final class SlowDisk {
   }
 
   /** Returns the storage for one process. Its unfinished appends are lost when the process ends. */
-  StorageProvider mount(Life process) {
+  StorageProvider mount(ProcessLifetime process) {
     if (opened != null) {
       opened.close();
     }
@@ -51,7 +51,7 @@ final class SlowDisk {
     stalledUntilNanos = simulation.now() + span.toNanos();
   }
 
-  private RaftStorage delayAppends(RaftStorage storage, Life process) {
+  private RaftStorage delayAppends(RaftStorage storage, ProcessLifetime process) {
     opened = storage;
     return proxy(
         RaftStorage.class,

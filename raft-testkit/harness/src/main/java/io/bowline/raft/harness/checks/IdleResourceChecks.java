@@ -8,7 +8,7 @@ import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.SimulatedClient;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.cluster.settings.HostSettings;
-import io.bowline.raft.testkit.engine.Life;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.engine.Spent;
 import java.util.ArrayList;
@@ -57,7 +57,7 @@ public final class IdleResourceChecks {
     }
     new MembershipViewChecks(cluster).check(healedSlots);
     for (SimulatedClient<?, ?> client : cluster.clients()) {
-      Life life = client.life();
+      ProcessLifetime life = client.life();
       // Skip crashed clients, whose unfinished calls would look like a leak.
       if (life != null && !life.isDead()) {
         LeakChecks allowed = new LeakChecks(cluster.size(), 1, 0, 0, 0, 0);

@@ -7,9 +7,9 @@ import io.bowline.raft.testkit.cluster.process.SimulatedEnvironment;
 import io.bowline.raft.testkit.disk.DiskTiming;
 import io.bowline.raft.testkit.disk.ProcessDisk;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.SimulatedClock;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
@@ -23,7 +23,7 @@ final class SimulatedMachine {
   static final StorageOptions STORAGE = StorageOptions.defaults().withSegmentBytes(64 << 10);
 
   /** One process, from its start until it is killed. */
-  record HostProcess(Life life, ProcessDisk disk, SimulatedEnvironment environment) {}
+  record HostProcess(ProcessLifetime life, ProcessDisk disk, SimulatedEnvironment environment) {}
 
   final int slot;
   final Prng random;
@@ -58,7 +58,7 @@ final class SimulatedMachine {
    * @param stageDelayNanos the mean scheduling delay of its executors
    */
   HostProcess start(long stageDelayNanos) {
-    Life life = new Life(slot, ++startCount);
+    ProcessLifetime life = new ProcessLifetime(slot, ++startCount);
     ProcessDisk files = disk.mount();
     Prng own = random.split("life " + startCount);
     process =

@@ -27,9 +27,9 @@ import io.bowline.raft.testkit.cluster.process.SimulatedEnvironment;
 import io.bowline.raft.testkit.disk.DiskTiming;
 import io.bowline.raft.testkit.disk.ProcessDisk;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.SimulatedClock;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.NetworkSettings;
@@ -157,7 +157,7 @@ final class DamageCluster {
   }
 
   RaftClient<String, Long> openClient(GroupId group, List<String> addresses) {
-    Life life = new Life(machines.size(), 1);
+    ProcessLifetime life = new ProcessLifetime(machines.size(), 1);
     Prng random = simulation.random("client");
     Disk disk = SimulatedDisk.standalone(random).mount();
     return RaftClient.builder()
@@ -253,7 +253,7 @@ final class DamageCluster {
     @Nullable RaftException refusal;
 
     private final Map<GroupId, NodeStatus> lastStatus = new TreeMap<>();
-    private @Nullable Life life;
+    private @Nullable ProcessLifetime life;
     private @Nullable ProcessDisk files;
     private @Nullable RaftHost host;
     private @Nullable HostDirectory hostDirectory;
@@ -287,7 +287,7 @@ final class DamageCluster {
     /** Starts a process that has opened no directory yet. */
     void boot() {
       crash();
-      life = new Life(slot, ++boots);
+      life = new ProcessLifetime(slot, ++boots);
       files = disk.mount();
       RaftHost.Builder builder =
           RaftHost.builder()

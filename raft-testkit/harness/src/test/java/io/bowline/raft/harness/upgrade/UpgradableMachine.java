@@ -9,9 +9,9 @@ import io.bowline.raft.testkit.disk.DiskTiming;
 import io.bowline.raft.testkit.disk.ProcessDisk;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.disk.SimulatedFile;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.SimulatedClock;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
@@ -35,7 +35,7 @@ final class UpgradableMachine implements ApplicationProcess.Observer {
    */
   record Release(ClassLoader build, int applicationLevel) {}
 
-  private record Running(Life life, ProcessDisk disk, ApplicationProcess program) {}
+  private record Running(ProcessLifetime life, ProcessDisk disk, ApplicationProcess program) {}
 
   private final Simulation simulation;
   private final SimulatedNetwork network;
@@ -90,7 +90,7 @@ final class UpgradableMachine implements ApplicationProcess.Observer {
     // Reset connections to this machine's previous process, so that peers forget what it announced
     // in its handshake.
     network.resetDeadConnections();
-    Life life = new Life(slot, ++startCount);
+    ProcessLifetime life = new ProcessLifetime(slot, ++startCount);
     ProcessDisk mounted = disk.mount();
     Transport transport = network.transport(life, Names.address(slot));
     // Reset the connection on undecodable entries, as the real transport does.

@@ -7,9 +7,9 @@ import io.bowline.raft.model.Outcome;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.testkit.cluster.process.SimulatedEnvironment;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.SimulatedClock;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
@@ -37,7 +37,7 @@ final class WriteWorkload {
     this.simulation = simulation;
     this.slot = slot;
     this.random = simulation.random("client");
-    Life life = new Life(slot, 1);
+    ProcessLifetime life = new ProcessLifetime(slot, 1);
     SimulatedClock clock = new SimulatedClock(0, 0);
     NodeEnvironment world =
         new SimulatedEnvironment(

@@ -11,8 +11,8 @@ import io.bowline.raft.model.Refusal;
 import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.coverage.ReadCoverage;
 import io.bowline.raft.testkit.checks.model.CommandList.Read;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.service.Request;
 import io.bowline.raft.testkit.workload.SerialCodec;
@@ -78,7 +78,7 @@ public final class TypedQueryChecks {
 
   /** Starts a read with {@code start}, and checks its outcome. */
   public <Q, A> CompletableFuture<Outcome<A>> read(
-      Life caller,
+      ProcessLifetime caller,
       Read<Q, A> read,
       ReadMode mode,
       Consumer<Outcome<A>> modelCheck,
@@ -98,7 +98,7 @@ public final class TypedQueryChecks {
 
   /** Starts a watch with {@code start}, and checks its outcome. */
   public <Q, A> CompletableFuture<Outcome<A>> watch(
-      Life caller,
+      ProcessLifetime caller,
       QueryType<Q, A> type,
       Q request,
       Duration maxWait,
@@ -188,7 +188,7 @@ public final class TypedQueryChecks {
   }
 
   private final class Call<Q, A> {
-    final Life caller;
+    final ProcessLifetime caller;
     final QueryType<Q, A> type;
     final Q request;
     final RecordedCall<String> record;
@@ -205,7 +205,12 @@ public final class TypedQueryChecks {
     /** Null unless this is a read with an expected reply. */
     @Nullable Read<Q, A> predicted;
 
-    Call(Life caller, QueryType<Q, A> type, Q request, ReadMode mode, @Nullable Duration maxWait) {
+    Call(
+        ProcessLifetime caller,
+        QueryType<Q, A> type,
+        Q request,
+        ReadMode mode,
+        @Nullable Duration maxWait) {
       this.caller = caller;
       this.type = type;
       this.request = request;

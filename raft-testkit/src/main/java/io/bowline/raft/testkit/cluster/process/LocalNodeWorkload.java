@@ -11,8 +11,8 @@ import io.bowline.raft.testkit.checks.calls.RecordedCall;
 import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
 import io.bowline.raft.testkit.cluster.settings.NodeSettings;
 import io.bowline.raft.testkit.engine.Event;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.service.Seam;
 import io.bowline.raft.testkit.simulation.Thrown;
@@ -32,7 +32,7 @@ public final class LocalNodeWorkload<C, R> {
   private final CheckedCallHistory<C, R> history;
   private final SerialCodec<C> commands;
   private final int slot;
-  private final Life life;
+  private final ProcessLifetime life;
   private final RaftNode<C, R> node;
   private final Prng random;
   private final Prng watchRandom;
@@ -44,7 +44,7 @@ public final class LocalNodeWorkload<C, R> {
   public LocalNodeWorkload(
       ServiceRunContext<C, R> service,
       int slot,
-      Life life,
+      ProcessLifetime life,
       RaftNode<C, R> node,
       Prng random,
       ForeignCode userCode) {

@@ -9,7 +9,7 @@ import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.calls.LeaderCommands;
 import io.bowline.raft.testkit.checks.coverage.TimeCoverage;
 import io.bowline.raft.testkit.checks.safety.ProtocolChecks;
-import io.bowline.raft.testkit.engine.Life;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
@@ -20,7 +20,7 @@ public final class ObservedLeaderTask<C, R> implements LeaderTask<C, R> {
   private final LeaderTask<C, R> task;
   private final LeaderCommands<C> commands;
   private final ProtocolChecks protocol;
-  private final Life life;
+  private final ProcessLifetime life;
   private long lastToken;
   private boolean running;
 
@@ -28,7 +28,10 @@ public final class ObservedLeaderTask<C, R> implements LeaderTask<C, R> {
   private boolean failed;
 
   public ObservedLeaderTask(
-      LeaderTask<C, R> task, LeaderCommands<C> commands, ProtocolChecks protocol, Life life) {
+      LeaderTask<C, R> task,
+      LeaderCommands<C> commands,
+      ProtocolChecks protocol,
+      ProcessLifetime life) {
     this.task = task;
     this.commands = commands;
     this.protocol = protocol;

@@ -5,8 +5,8 @@ import io.bowline.raft.disk.Disk;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.testkit.engine.Event;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.SimulatedClock;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.engine.StageExecutor;
@@ -27,7 +27,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
   private static final long READ_DELAY_NANOS = 100_000_000L;
 
   private final Simulation simulation;
-  private final Life life;
+  private final ProcessLifetime life;
   private final SimulatedClock clock;
   private final Disk disk;
   private final Prng random;
@@ -45,7 +45,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
    */
   public SimulatedEnvironment(
       Simulation simulation,
-      Life life,
+      ProcessLifetime life,
       SimulatedClock clock,
       Disk disk,
       Prng random,
@@ -71,7 +71,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
    */
   public SimulatedEnvironment(
       Simulation simulation,
-      Life life,
+      ProcessLifetime life,
       SimulatedClock clock,
       Disk disk,
       Prng random,

@@ -10,8 +10,8 @@ import io.bowline.raft.testkit.checks.calls.TypedQueryChecks;
 import io.bowline.raft.testkit.checks.model.CommandList;
 import io.bowline.raft.testkit.checks.model.QueryModel;
 import io.bowline.raft.testkit.engine.Event;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.service.QueryWorkload;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
@@ -33,7 +33,7 @@ public final class TypedQueryWorkload {
   private final ServiceRunContext<?, ?> service;
   private final Simulation simulation;
   private final TypedQueryChecks checks;
-  private final Life life;
+  private final ProcessLifetime life;
   private final Target target;
   private boolean ended;
 
@@ -72,15 +72,17 @@ public final class TypedQueryWorkload {
     }
   }
 
-  public TypedQueryWorkload(ServiceRunContext<?, ?> service, Life life, RaftClient<?, ?> client) {
+  public TypedQueryWorkload(
+      ServiceRunContext<?, ?> service, ProcessLifetime life, RaftClient<?, ?> client) {
     this(service, life, new ClientTarget(client));
   }
 
-  public TypedQueryWorkload(ServiceRunContext<?, ?> service, Life life, RaftNode<?, ?> node) {
+  public TypedQueryWorkload(
+      ServiceRunContext<?, ?> service, ProcessLifetime life, RaftNode<?, ?> node) {
     this(service, life, new NodeTarget(node));
   }
 
-  private TypedQueryWorkload(ServiceRunContext<?, ?> service, Life life, Target target) {
+  private TypedQueryWorkload(ServiceRunContext<?, ?> service, ProcessLifetime life, Target target) {
     this.service = service;
     this.simulation = service.simulation();
     this.checks = service.history().typedQueries();

@@ -10,8 +10,8 @@ import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.cluster.process.CheckingMetricsSink;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.workload.ForeignCode;
 import org.junit.jupiter.api.Test;
@@ -381,7 +381,7 @@ class ProtocolChecksTest {
     group.on(0).append(change(2));
   }
 
-  private CheckingMetricsSink gauges(int slot, Life life) {
+  private CheckingMetricsSink gauges(int slot, ProcessLifetime life) {
     return new CheckingMetricsSink(
         group.protocol, slot, life, new ForeignCode(new Simulation(1)), () -> {});
   }
@@ -389,8 +389,8 @@ class ProtocolChecksTest {
   @Test
   void detectsDifferentSessionsAtSameAppliedIndex() {
     commitThreeEntriesOnTwoNodes();
-    CheckingMetricsSink first = gauges(0, new Life(0, 1));
-    CheckingMetricsSink second = gauges(1, new Life(1, 1));
+    CheckingMetricsSink first = gauges(0, new ProcessLifetime(0, 1));
+    CheckingMetricsSink second = gauges(1, new ProcessLifetime(1, 1));
     first.set("bowline.sessions.hash", 77);
     first.set("bowline.apply.index", 3);
     second.set("bowline.sessions.hash", 78);
@@ -403,7 +403,7 @@ class ProtocolChecksTest {
 
   @Test
   void ignoresGaugesOfCrashedProcess() {
-    Life life = new Life(1, 1);
+    ProcessLifetime life = new ProcessLifetime(1, 1);
     CheckingMetricsSink gauges = gauges(1, life);
 
     assertViolation("COMMIT_BY_LEADER", () -> gauges.set("bowline.commit.index", 3));

@@ -21,9 +21,9 @@ import io.bowline.raft.testkit.cluster.process.SimulatedEnvironment;
 import io.bowline.raft.testkit.disk.DiskTiming;
 import io.bowline.raft.testkit.disk.ProcessDisk;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.engine.ProcessDied;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.SimulatedClock;
 import io.bowline.raft.testkit.engine.Simulation;
 import java.io.IOException;
@@ -61,7 +61,7 @@ final class StorageCrashSimulation {
   private long commit;
   private long bootCounter;
   private int processCount;
-  private @Nullable Life life;
+  private @Nullable ProcessLifetime life;
   private @Nullable ProcessDisk process;
   long operations;
   long powerCuts;
@@ -91,7 +91,7 @@ final class StorageCrashSimulation {
   private void open() throws StorageException {
     RaftStorage opened = null;
     while (opened == null) {
-      Life fresh = new Life(0, ++processCount);
+      ProcessLifetime fresh = new ProcessLifetime(0, ++processCount);
       ProcessDisk mounted = disk.mount();
       life = fresh;
       process = mounted;

@@ -7,8 +7,8 @@ import io.bowline.raft.disk.DiskFile;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.testkit.disk.DiskTiming;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
-import io.bowline.raft.testkit.engine.Life;
 import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.SimulatedClock;
 import io.bowline.raft.testkit.engine.Simulation;
 import java.io.IOException;
@@ -28,10 +28,10 @@ class SimulatedEnvironmentTest {
   private final SimulatedDisk disk =
       new SimulatedDisk(
           new Prng(2), new DiskTiming(new Prng(3), 1_000_000).fsyncScheduler(simulation, 0));
-  private final Life life = new Life(0, 1);
+  private final ProcessLifetime life = new ProcessLifetime(0, 1);
   private final List<String> events = new ArrayList<>();
 
-  private SimulatedEnvironment environment(long seed, Life of) {
+  private SimulatedEnvironment environment(long seed, ProcessLifetime of) {
     return new SimulatedEnvironment(
         simulation, of, new SimulatedClock(77, 100), disk.mount(), new Prng(seed), 0, 0);
   }
@@ -129,7 +129,7 @@ class SimulatedEnvironmentTest {
 
   @Test
   void crashDropsTasksAndPauseDefersThem() {
-    Life paused = new Life(1, 1);
+    ProcessLifetime paused = new ProcessLifetime(1, 1);
     environment(1, life).executor(Stage.RAFT).execute(() -> events.add("dead"));
     SimulatedEnvironment second = environment(2, paused);
     second.executor(Stage.RAFT).execute(() -> events.add("paused " + simulation.now()));

@@ -4,13 +4,13 @@ package io.bowline.raft.testkit.engine;
  * The lifetime of one simulated process, from start to exit. Its events are deferred while it is
  * paused and dropped once it is dead.
  */
-public final class Life {
+public final class ProcessLifetime {
   private final int slot;
   private final int number;
   private boolean dead;
   private long pausedUntil;
 
-  public Life(int slot, int number) {
+  public ProcessLifetime(int slot, int number) {
     this.slot = slot;
     this.number = number;
   }
