@@ -13,7 +13,7 @@
     <dependency><groupId>io.bowline</groupId><artifactId>raft-rocksdb</artifactId></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-codecs</artifactId></dependency>
     <!-- Only the generated stubs, which run on Bowline's versions of grpc-java and protobuf. -->
-    <dependency><groupId>io.etcd</groupId><artifactId>jetcd-grpc</artifactId><version>0.8.7</version>
+    <dependency><groupId>io.etcd</groupId><artifactId>jetcd-grpc</artifactId><version>0.8.8</version>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-testkit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>test</scope></dependency>
