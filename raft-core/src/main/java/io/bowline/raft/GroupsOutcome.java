@@ -46,7 +46,7 @@ public record GroupsOutcome<K>(Map<K, String> problems, @Nullable FoundingId exi
       Map<K, CompletableFuture<HostResult>> all, Executor callbacks) {
     return CompletableFuture.allOf(all.values().toArray(new CompletableFuture<?>[0]))
         .thenApplyAsync(
-            ended -> {
+            _ -> {
               Map<K, String> problems = new TreeMap<>();
               all.forEach((key, result) -> {
                 if (!result.join().isDone()) {

@@ -42,7 +42,7 @@ final class HostMetrics {
     if (nodes.replica(group) == null) {
       UserCodeGuard guard = new UserCodeGuard(environment, group, node);
       failedOpens
-          .computeIfAbsent(group, first -> MetricsAdapter.of(metrics, group, node, guard))
+          .computeIfAbsent(group, _ -> MetricsAdapter.of(metrics, group, node, guard))
           .setHalted(true);
     }
     if (closed) {

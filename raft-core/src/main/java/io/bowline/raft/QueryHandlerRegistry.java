@@ -50,7 +50,7 @@ final class QueryHandlerRegistry {
     QueryType.Handler<Q, A> handler = (QueryType.Handler<Q, A>) handlers.get(type.name());
     return handler == null
         ? unknown(type.name())
-        : prepare(handler, () -> requireWellFormed(request), (any, reply) -> toResult.apply(reply));
+        : prepare(handler, () -> requireWellFormed(request), (_, reply) -> toResult.apply(reply));
   }
 
   private static <Q> Q requireWellFormed(Q request) {

@@ -65,7 +65,7 @@ public final class RaftAdmin {
   private final Consumer<CatchUp> progress;
 
   RaftAdmin(RaftNode<?, ?> node) {
-    this(node, OptionalLong.empty(), false, null, 64L << 30, ignored -> {});
+    this(node, OptionalLong.empty(), false, null, 64L << 30, _ -> {});
   }
 
   private RaftAdmin(

@@ -802,10 +802,10 @@ public final class RaftNode<C, R> implements AutoCloseable {
     try {
       done.get(TimeUnit.NANOSECONDS.convert(timeout), TimeUnit.NANOSECONDS);
       return true;
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       wasInterrupted = true;
       return false;
-    } catch (java.util.concurrent.ExecutionException | java.util.concurrent.TimeoutException e) {
+    } catch (java.util.concurrent.ExecutionException | java.util.concurrent.TimeoutException _) {
       return false;
     } finally {
       if (wasInterrupted) {
@@ -856,8 +856,8 @@ public final class RaftNode<C, R> implements AutoCloseable {
     return CompletableFuture.allOf(
         runtime.logClosed().thenRun(() -> host.nodes.onStorageReleased(this)),
         closed
-            .thenCompose(any -> leaderTasksStopped())
-            .thenCompose(any -> closeOwnedStateMachine())
+            .thenCompose(_ -> leaderTasksStopped())
+            .thenCompose(_ -> closeOwnedStateMachine())
             .thenRun(() -> host.nodes.onClosed(this)));
   }
 

@@ -140,7 +140,7 @@ public final class RaftSession<C, R> {
   public CompletableFuture<Outcome<R>> propose(C command) {
     long sequence = nextSequence();
     try {
-      return propose(sequence, command).whenComplete((outcome, never) -> forget(sequence));
+      return propose(sequence, command).whenComplete((_, _) -> forget(sequence));
     } catch (RuntimeException | Error e) {
       forget(sequence);
       throw e;

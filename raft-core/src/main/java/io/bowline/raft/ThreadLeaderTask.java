@@ -120,7 +120,7 @@ final class ThreadLeaderTask<C, R> implements LeaderTask<C, R> {
       log.warn(failure, "leader task '" + name + "' failed; restarting it in " + millis + " ms");
       try {
         Thread.sleep(millis);
-      } catch (InterruptedException e) {
+      } catch (InterruptedException _) {
         log.debug("leader task '" + name + "' was interrupted before its restart");
       }
     }

@@ -162,7 +162,7 @@ class ApplicationLevelTest {
         Proxy.newProxyInstance(
             RaftStorage.class.getClassLoader(),
             new Class<?>[] {RaftStorage.class},
-            (proxy, method, arguments) -> {
+            (_, method, arguments) -> {
               if (method.getName().equals("idle") && arguments[0] instanceof Long) {
                 arguments[0] = 0L;
               }

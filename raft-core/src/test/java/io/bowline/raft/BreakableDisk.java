@@ -31,7 +31,7 @@ final class BreakableDisk extends InterceptingDisk {
         });
     before(
         Operation.FORCE,
-        call -> {
+        _ -> {
           while (fault == Fault.STALLS) {
             LockSupport.parkNanos(POLL_NANOS);
           }

@@ -25,7 +25,7 @@ class CallerStackOverflowTest {
         AtomicInteger left = new AtomicInteger(CALLS);
         Thread caller =
             new Thread(null, () -> callNearStackLimit(one.node, left), "deep", 256 << 10);
-        caller.setUncaughtExceptionHandler((thread, overflow) -> {});
+        caller.setUncaughtExceptionHandler((_, _) -> {});
         caller.start();
         caller.join();
         assertThat(SingleNodeFixture.outcome(one.node.propose("x")))

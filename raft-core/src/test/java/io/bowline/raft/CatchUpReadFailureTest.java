@@ -28,9 +28,9 @@ class CatchUpReadFailureTest {
   void setUp() throws Exception {
     members = new RestartableClusterFixture(root);
     members.disk =
-        id -> new InterceptingDisk(new FileDisk()).before(Operation.READ, call -> failOnce());
+        _ -> new InterceptingDisk(new FileDisk()).before(Operation.READ, _ -> failOnce());
     members.config =
-        id ->
+        _ ->
             StableLeader.config().electionTimeout(Duration.ofMillis(400)).tailCacheBytes(0).build();
     members.openAll(BOOTSTRAP);
   }

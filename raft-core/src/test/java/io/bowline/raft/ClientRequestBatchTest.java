@@ -162,7 +162,7 @@ class ClientRequestBatchTest {
     Client client = new Client();
     SessionHeader any = new SessionHeader(1, new SessionKey(1, 2), 1, 1);
 
-    new InboundRouter(host.node(), host.nodes, host.services, group -> false)
+    new InboundRouter(host.node(), host.nodes, host.services, _ -> false)
         .requests(
             List.of(
                 new ClientRequest.Greet(1, GROUP, TIMEOUT, null),
@@ -303,7 +303,7 @@ class ClientRequestBatchTest {
     volatile @Nullable Error thrown;
 
     void send(ClientRequest... requests) {
-      new InboundRouter(host.node(), host.nodes, host.services, group -> false)
+      new InboundRouter(host.node(), host.nodes, host.services, _ -> false)
           .requests(List.of(requests), this);
     }
 

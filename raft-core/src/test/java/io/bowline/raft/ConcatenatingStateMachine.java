@@ -91,7 +91,7 @@ class ConcatenatingStateMachine implements StateMachine<String, String>, Snapsho
       for (StateRecord change : changes) {
         byte[] value = change.value();
         records.compute(
-            HEX.formatHex(change.key()), (key, old) -> value == null ? null : HEX.formatHex(value));
+            HEX.formatHex(change.key()), (_, _) -> value == null ? null : HEX.formatHex(value));
       }
     }
   }

@@ -8,8 +8,8 @@ import java.util.function.Consumer;
 
 /** A state machine that counts commands, with test hooks for apply, query and snapshot. */
 final class CountingMachine implements StateMachine<String, Long>, Snapshottable {
-  volatile Consumer<String> onApply = command -> {};
-  volatile Consumer<String> onQuery = query -> {};
+  volatile Consumer<String> onApply = _ -> {};
+  volatile Consumer<String> onQuery = _ -> {};
   volatile Runnable onSnapshot = () -> {};
   private long count;
 

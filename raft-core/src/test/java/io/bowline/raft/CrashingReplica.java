@@ -61,7 +61,7 @@ final class CrashingReplica implements AutoCloseable {
       if (layout == Layout.GROUP_DIRECTORY) {
         group.storageOptions(options).directory(DIRECTORY);
       } else {
-        HostDirectory shared = host.directory(DIRECTORY, options, (owner, id) -> group(id.value()));
+        HostDirectory shared = host.directory(DIRECTORY, options, (_, id) -> group(id.value()));
         group.storage(shared.place(GroupId.of("g")));
       }
       node = isNew ? group.bootstrap(OneNodeGroups.SINGLE_MEMBER) : group.resume();
@@ -76,7 +76,7 @@ final class CrashingReplica implements AutoCloseable {
   static OptionalLong countAfterStart(Layout layout, CrashDisk disk) throws IOException {
     try (CrashingReplica started = new CrashingReplica(layout, disk)) {
       return OptionalLong.of(started.write(1) - 1);
-    } catch (RaftException refused) {
+    } catch (RaftException _) {
       return OptionalLong.empty();
     }
   }

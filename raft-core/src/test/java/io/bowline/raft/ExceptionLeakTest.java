@@ -44,8 +44,7 @@ class ExceptionLeakTest {
 
   @Test
   void admissionCheckTellsItsCallerOnlyTheClass() throws RaftException {
-    RaftNode<String, Long> node =
-        group.open(group.builder(machine).admit((submitter, command) -> fail()), true);
+    RaftNode<String, Long> node = group.open(group.builder(machine).admit((_, _) -> fail()), true);
 
     assertRedacted(node.propose("any"));
     assertThat(group.warnings).singleElement().asString().contains(ROW);

@@ -125,7 +125,7 @@ class ExtensionPointFailureTest {
     healthy =
         awaitServing(
             owner
-                .group(owner.host(h -> {}), "straight", new CountingMachine())
+                .group(owner.host(_ -> {}), "straight", new CountingMachine())
                 .bootstrap(SINGLE_MEMBER));
   }
 
@@ -193,7 +193,7 @@ class ExtensionPointFailureTest {
   @Test
   void metricsSinkIsClosedExactlyOnce() throws Exception {
     NoOpSink sink = new NoOpSink();
-    RaftHost host = groups.host(h -> h.metrics((group, node) -> sink));
+    RaftHost host = groups.host(h -> h.metrics((_, _) -> sink));
     RaftNode<String, Long> node =
         awaitServing(
             groups.group(host, "measured", new CountingMachine()).bootstrap(SINGLE_MEMBER));
@@ -277,7 +277,7 @@ class ExtensionPointFailureTest {
         Proxy.newProxyInstance(
             type.getClassLoader(),
             new Class<?>[] {type},
-            (self, method, arguments) -> {
+            (_, method, arguments) -> {
               injectFault(type.getSimpleName() + "." + method.getName());
               Object result;
               try {
@@ -342,7 +342,7 @@ class ExtensionPointFailureTest {
     RaftHost faultyHost =
         groups.host(h ->
             h.environment(new FaultyEnvironment(real))
-                .metrics(faulty(RaftMetrics.class, (g, n) -> new NoOpSink())));
+                .metrics(faulty(RaftMetrics.class, (_, _) -> new NoOpSink())));
     List<String> halted = new CopyOnWriteArrayList<>();
     RaftListener listener =
         new RaftListener() {
@@ -362,14 +362,14 @@ class ExtensionPointFailureTest {
     List<CompletableFuture<?>> calls = new ArrayList<>();
     Thread owner = Thread.currentThread();
     for (int i = 0; i < 20; i++) {
-      calls.add(node.propose("x").whenComplete((o, e) -> injectCallbackFault(owner)));
+      calls.add(node.propose("x").whenComplete((_, _) -> injectCallbackFault(owner)));
       calls.add(node.read("x"));
     }
     calls.add(node.snapshot());
     assertThat(committed(healthy().propose("y"))).isPositive();
     for (CompletableFuture<?> call : calls) {
       if (injected != Fault.BLOCKS) {
-        assertThat(call.handle((o, e) -> "ended").orTimeout(20, SECONDS).join()).isNotNull();
+        assertThat(call.handle((_, _) -> "ended").orTimeout(20, SECONDS).join()).isNotNull();
       }
     }
     // Stop injecting the fault, unless it targets the metrics sink's close(), which is not called
@@ -379,7 +379,7 @@ class ExtensionPointFailureTest {
     }
     release.countDown();
     for (CompletableFuture<?> call : calls) {
-      assertThat(call.handle((o, e) -> "ended").orTimeout(20, SECONDS).join()).isNotNull();
+      assertThat(call.handle((_, _) -> "ended").orTimeout(20, SECONDS).join()).isNotNull();
     }
 
     NodeStatus status = node.status().orTimeout(20, SECONDS).join();
@@ -395,7 +395,7 @@ class ExtensionPointFailureTest {
     }
     assertThat(node.close(Duration.ofSeconds(10))).isTrue();
     assertThat(Outcome.class.isInstance(node.propose("z").orTimeout(20, SECONDS).join())).isTrue();
-    awaitServing(quick(groups.host(h -> {}), "harmed").resume());
+    awaitServing(quick(groups.host(_ -> {}), "harmed").resume());
     real.close();
   }
 }

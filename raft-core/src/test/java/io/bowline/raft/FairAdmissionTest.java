@@ -68,7 +68,7 @@ class FairAdmissionTest {
     }
 
     private CompletableFuture<ClientReply> answer(long id) {
-      return answers.computeIfAbsent(id, any -> new CompletableFuture<>());
+      return answers.computeIfAbsent(id, _ -> new CompletableFuture<>());
     }
 
     @Override

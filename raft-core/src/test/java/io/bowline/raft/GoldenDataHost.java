@@ -78,7 +78,7 @@ final class GoldenDataHost implements AutoCloseable {
   }
 
   HostDirectory hostDirectory(Path path) throws RaftException {
-    return hostDirectory(path, group -> {});
+    return hostDirectory(path, _ -> {});
   }
 
   HostDirectory hostDirectory(Path path, Consumer<GroupId> cleanup) throws RaftException {

@@ -202,7 +202,7 @@ final class GoldenDataWriter {
       HostDirectory directory =
           n1.hostDirectory(
               copy("host", output.resolve("destroying-host")),
-              group -> {
+              _ -> {
                 throw new IllegalStateException("the cleanup is interrupted");
               });
       RaftNode<String, String> node =

@@ -87,7 +87,7 @@ class GoldenJournalsTest {
 
     HostDirectory directory = n1.hostDirectory(path);
 
-    assertThat(directory.resumeAll(opened -> {}).join().problems()).isEmpty();
+    assertThat(directory.resumeAll(_ -> {}).join().problems()).isEmpty();
     assertThat(directory.groups()).containsExactlyInAnyOrder(GROUP, JOINED_GROUP);
     assertAwaitsReplacement(
         path, lostReplica(JOINED_GROUP, "host-joined.txt"), lostReplica(GROUP, "host-journal.txt"));

@@ -201,6 +201,6 @@ class HealthReportingTest {
   }
 
   private BreakableDisk disk(NodeId id) {
-    return disks.computeIfAbsent(id, any -> new BreakableDisk());
+    return disks.computeIfAbsent(id, _ -> new BreakableDisk());
   }
 }

@@ -119,7 +119,7 @@ class HostDirectoryGuardsTest {
       StorageProvider fencedOnceOpen =
           proxy(
               StorageProvider.class,
-              (self, method, arguments) -> {
+              (_, method, arguments) -> {
                 Object result = method.invoke(directory.place(other), arguments);
                 if (result instanceof RaftStorage) {
                   try (RaftStorage copy = createReplica(directory)) {
@@ -144,7 +144,7 @@ class HostDirectoryGuardsTest {
       StorageProvider failing =
           proxy(
               StorageProvider.class,
-              (self, method, arguments) -> {
+              (_, method, arguments) -> {
                 Object result = method.invoke(real, arguments);
                 return result instanceof RaftStorage storage ? fullAndFailed(storage) : result;
               });
@@ -174,7 +174,7 @@ class HostDirectoryGuardsTest {
         describe(host, group).storage(directory.place(group)).bootstrap(alone).close();
       }
 
-      var outcome = directory.resumeAll(count -> {});
+      var outcome = directory.resumeAll(_ -> {});
 
       assertThat(outcome).succeedsWithin(Polling.PATIENCE);
       assertThat(outcome.join().problems().get(broken)).contains("no native library");
@@ -224,7 +224,7 @@ class HostDirectoryGuardsTest {
     Transport broken =
         proxy(
             Transport.class,
-            (self, method, arguments) -> {
+            (_, _, arguments) -> {
               // The host starts its threads on demand. Send it a request that starts its timer
               // thread, so that there is a thread to stop when the transport then fails to start.
               HostMessage request =
@@ -246,7 +246,7 @@ class HostDirectoryGuardsTest {
   private static RaftStorage fullAndFailed(RaftStorage storage) {
     return proxy(
         RaftStorage.class,
-        (self, method, arguments) -> {
+        (_, method, arguments) -> {
           if (method.getName().equals("onDiskSpace")) {
             ((RaftStorage.DiskSpaceListener) arguments[0])
                 .diskSpaceChanged(new IOException("disk full"));

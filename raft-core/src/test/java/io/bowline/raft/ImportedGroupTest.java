@@ -58,7 +58,7 @@ class ImportedGroupTest {
     if (inHostDirectory) {
       Restoration.importStateIntoHost(
           state, lastIndex, new FileDisk(), path, OPTIONS, new SecureRandom());
-      group.storage(n1.directory(path, StorageOptions.defaults(), (on, id) -> group).place(GROUP));
+      group.storage(n1.directory(path, StorageOptions.defaults(), (_, _) -> group).place(GROUP));
     } else {
       Restoration.importState(state, lastIndex, new FileDisk(), path, OPTIONS, new SecureRandom());
       group.directory(path);
@@ -140,8 +140,8 @@ class ImportedGroupTest {
     importText(root.resolve("n1"));
     RaftHost n1 = open(1);
 
-    assertThatThrownBy(() ->
-            n1.directory(root.resolve("n1"), StorageOptions.defaults(), (on, id) -> notes(on)))
+    assertThatThrownBy(
+            () -> n1.directory(root.resolve("n1"), StorageOptions.defaults(), (on, _) -> notes(on)))
         .isInstanceOf(RaftException.class)
         .hasMessageContaining("belongs to the directory of one group")
         .hasMessageNotContaining("damaged-log.md");

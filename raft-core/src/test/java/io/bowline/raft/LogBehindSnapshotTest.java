@@ -40,7 +40,7 @@ class LogBehindSnapshotTest {
   @BeforeEach
   void takeSnapshotAndStop() throws Exception {
     groups = new OneNodeGroups(root);
-    try (RaftHost host = groups.host(builder -> {})) {
+    try (RaftHost host = groups.host(_ -> {})) {
       RaftNode<String, Long> node =
           groups.group(host, "g", new CountingMachine()).bootstrap(OneNodeGroups.SINGLE_MEMBER);
       OneNodeGroups.awaitServing(node);
@@ -75,7 +75,7 @@ class LogBehindSnapshotTest {
   private void assertRefused(EntryId end, String logPosition) throws Exception {
     LogShape log =
         new LogShape(EntryId.ZERO, List.of(new TermRun(end.term(), 1, end.index())), List.of(), 0);
-    RaftHost host = groups.host(builder -> {});
+    RaftHost host = groups.host(_ -> {});
     GroupBuilder<String, Long> faulty = groups.group(host, "g", new CountingMachine());
     faulty.storageDecorator = storage -> reporting(log, storage);
 
@@ -93,7 +93,7 @@ class LogBehindSnapshotTest {
         Proxy.newProxyInstance(
             RaftStorage.class.getClassLoader(),
             new Class<?>[] {RaftStorage.class},
-            (proxy, method, arguments) ->
+            (_, method, arguments) ->
                 method.getName().equals("log") ? log : method.invoke(storage, arguments));
   }
 
@@ -138,7 +138,7 @@ class LogBehindSnapshotTest {
   }
 
   private RaftNode<String, Long> resume() throws Exception {
-    return groups.group(groups.host(builder -> {}), "g", new CountingMachine()).resume();
+    return groups.group(groups.host(_ -> {}), "g", new CountingMachine()).resume();
   }
 
   private RaftStorage openStorage() throws Exception {

@@ -214,7 +214,7 @@ class LogEndSaveTest {
     AtomicBoolean fails = new AtomicBoolean(true);
     disk.before(
         operation,
-        call -> {
+        _ -> {
           if (fails.get()) {
             throw error;
           }

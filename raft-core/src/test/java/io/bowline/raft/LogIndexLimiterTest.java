@@ -24,7 +24,7 @@ class LogIndexLimiterTest {
   void largeGroupsCompactLongBeforeTheirSnapshotIntervalAndASmallOneIsLeftAlone(@TempDir Path root)
       throws Exception {
     try (OneNodeGroups groups = new OneNodeGroups(root)) {
-      RaftHost host = groups.host(builder -> {});
+      RaftHost host = groups.host(_ -> {});
       host.indexLimiter.setLimit(LIMIT);
       GroupFactory factory =
           (on, id) ->

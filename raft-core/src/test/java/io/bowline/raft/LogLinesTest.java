@@ -71,7 +71,7 @@ class LogLinesTest {
       }
       log.events.clear();
 
-      directory.resumeAll(opened -> {}).join();
+      directory.resumeAll(_ -> {}).join();
 
       String elected = log.awaitLine("group g21, term 2: role changed (role=LEADER");
 

@@ -283,11 +283,11 @@ class MigrationTest {
 
   private Migration plan(String directories) throws StorageException {
     return Migration.plan(
-        Stream.of(directories.split(" ", -1)).map(old::resolve).toList(), path -> {});
+        Stream.of(directories.split(" ", -1)).map(old::resolve).toList(), _ -> {});
   }
 
   private static void write(Migration migration, Disk disk, Path directory) throws IOException {
-    migration.writeTo(disk, directory, new SplittableRandom(1), index -> {});
+    migration.writeTo(disk, directory, new SplittableRandom(1), _ -> {});
   }
 
   private GroupBuilder<byte[], Long> group(String node, Counters counters, Path directory)

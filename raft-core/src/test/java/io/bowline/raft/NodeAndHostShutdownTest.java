@@ -79,7 +79,7 @@ class NodeAndHostShutdownTest {
   @Test
   void closedNodeHasNoRunningTasks() throws Exception {
     RaftNode<String, Long> node =
-        awaitServing(groups.group(groups.host(h -> {}), "g", machine).bootstrap(SINGLE_MEMBER));
+        awaitServing(groups.group(groups.host(_ -> {}), "g", machine).bootstrap(SINGLE_MEMBER));
 
     assertThat(node.close(Polling.PATIENCE)).isTrue();
 
@@ -110,7 +110,7 @@ class NodeAndHostShutdownTest {
     RaftNode<String, Long> node =
         awaitServing(
             groups
-                .group(groups.host(h -> {}), "g", machine)
+                .group(groups.host(_ -> {}), "g", machine)
                 .listener(listener)
                 .bootstrap(SINGLE_MEMBER));
     Polling.await().until(() -> events.contains("serves"));
@@ -127,7 +127,7 @@ class NodeAndHostShutdownTest {
   @Test
   void closedNodeReportsRunningWorkUntilBlockedSnapshotWriteReturns() throws Exception {
     RaftNode<String, Long> node =
-        awaitServing(groups.group(groups.host(h -> {}), "g", machine).bootstrap(SINGLE_MEMBER));
+        awaitServing(groups.group(groups.host(_ -> {}), "g", machine).bootstrap(SINGLE_MEMBER));
     machine.onSnapshot = this::blockUntilReleased;
     committed(node.propose("x"));
     CompletableFuture<?> asked = node.snapshot();
@@ -146,7 +146,7 @@ class NodeAndHostShutdownTest {
   @Test
   void callsOnClosedNodeCompleteInsteadOfHanging() throws Exception {
     RaftNode<String, Long> node =
-        awaitServing(groups.group(groups.host(h -> {}), "g", machine).bootstrap(SINGLE_MEMBER));
+        awaitServing(groups.group(groups.host(_ -> {}), "g", machine).bootstrap(SINGLE_MEMBER));
     node.close();
 
     assertThat(outcome(node.propose("x"))).isInstanceOf(Outcome.NotCommitted.class);
@@ -159,7 +159,7 @@ class NodeAndHostShutdownTest {
   /** The status future must complete although the host's threads have stopped. */
   @Test
   void statusIsAvailableAfterHostCloses() throws Exception {
-    RaftHost host = groups.host(h -> {});
+    RaftHost host = groups.host(_ -> {});
     RaftNode<String, Long> node =
         awaitServing(groups.group(host, "g", machine).bootstrap(SINGLE_MEMBER));
     host.close();
@@ -169,7 +169,7 @@ class NodeAndHostShutdownTest {
 
   @Test
   void closingOldNodeAgainDoesNotAffectReopenedGroup() throws Exception {
-    RaftHost host = groups.host(h -> {});
+    RaftHost host = groups.host(_ -> {});
     RaftNode<String, Long> old =
         awaitServing(groups.group(host, "g", machine).bootstrap(SINGLE_MEMBER));
     old.close();
@@ -184,10 +184,10 @@ class NodeAndHostShutdownTest {
 
   @Test
   void closeCompletesCallsAndUnlocksDirectoryWhileApplyIsStuck() throws Exception {
-    RaftHost host = groups.host(h -> {});
+    RaftHost host = groups.host(_ -> {});
     RaftNode<String, Long> node =
         awaitServing(groups.group(host, "g", machine).bootstrap(SINGLE_MEMBER));
-    machine.onApply = command -> blockUntilReleased();
+    machine.onApply = _ -> blockUntilReleased();
     List<CompletableFuture<?>> calls = new ArrayList<>();
     calls.add(node.propose("stuck"));
     await(inside);
@@ -209,7 +209,7 @@ class NodeAndHostShutdownTest {
     RaftNode<String, Long> again =
         awaitServing(groups.group(host, "g", new CountingMachine()).resume());
     assertThat(again.isLeader()).isTrue();
-    machine.onApply = command -> calledLate.set(true);
+    machine.onApply = _ -> calledLate.set(true);
     stuck.countDown();
     assertThat(node.close(Polling.PATIENCE)).isTrue();
     assertThat(calls.get(0).orTimeout(20, SECONDS).join()).isNotNull();
@@ -234,14 +234,14 @@ class NodeAndHostShutdownTest {
   }
 
   private RaftHost hostWithStuckGroups() throws Exception {
-    RaftHost host = groups.host(h -> {});
+    RaftHost host = groups.host(_ -> {});
     CountDownLatch all = new CountDownLatch(5);
     for (int i = 0; i < 5; i++) {
       CountingMachine blocking = new CountingMachine();
       RaftNode<String, Long> node =
           awaitServing(groups.group(host, "g" + i, blocking).bootstrap(SINGLE_MEMBER));
       blocking.onApply =
-          command -> {
+          _ -> {
             all.countDown();
             blockUntilReleased();
           };
@@ -253,15 +253,15 @@ class NodeAndHostShutdownTest {
 
   @Test
   void closeFromApplyOrCallbackDoesNotDeadlock() throws Exception {
-    RaftHost host = groups.host(h -> {});
+    RaftHost host = groups.host(_ -> {});
     CompletableFuture<Boolean> fromCallback = new CompletableFuture<>();
     RaftNode<String, Long> node =
         awaitServing(groups.group(host, "g", machine).bootstrap(SINGLE_MEMBER));
     CompletableFuture<Boolean> fromApply = new CompletableFuture<>();
-    machine.onApply = command -> fromApply.complete(node.close(SHORT));
+    machine.onApply = _ -> fromApply.complete(node.close(SHORT));
 
     CompletableFuture<Void> callback =
-        node.propose("x").thenAccept(o -> fromCallback.complete(host.close(Polling.PATIENCE)));
+        node.propose("x").thenAccept(_ -> fromCallback.complete(host.close(Polling.PATIENCE)));
 
     assertThat(fromApply.orTimeout(20, SECONDS).join())
         .as("close cannot finish while it is called from apply")
@@ -277,7 +277,7 @@ class NodeAndHostShutdownTest {
         new InterceptingDisk(new FileDisk())
             .before(
                 Operation.FORCE,
-                call -> {
+                _ -> {
                   if (hangs.get()) {
                     blockUntilReleased();
                   }
@@ -303,7 +303,7 @@ class NodeAndHostShutdownTest {
 
   @Test
   void closedHostRefusesToOpenGroups() throws Exception {
-    RaftHost host = groups.host(h -> {});
+    RaftHost host = groups.host(_ -> {});
     host.close();
 
     assertThatThrownBy(() -> groups.group(host, "g", machine).bootstrap(SINGLE_MEMBER))
@@ -321,7 +321,7 @@ class NodeAndHostShutdownTest {
               Proxy.newProxyInstance(
                   Transport.class.getClassLoader(),
                   new Class<?>[] {Transport.class},
-                  (proxy, method, arguments) -> {
+                  (_, method, arguments) -> {
                     if (method.getName().equals("closeGroup")) {
                       blockUntilReleased();
                     }

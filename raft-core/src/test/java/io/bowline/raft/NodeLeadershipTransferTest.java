@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 class NodeLeadershipTransferTest extends ThreeHostsTestBase {
 
   private static List<CompletableFuture<Outcome<Long>>> propose(RaftNode<String, Long> at) {
-    return IntStream.range(0, 100).mapToObj(i -> at.propose("more")).toList();
+    return IntStream.range(0, 100).mapToObj(_ -> at.propose("more")).toList();
   }
 
   @Test

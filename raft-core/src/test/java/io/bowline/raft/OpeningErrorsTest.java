@@ -88,7 +88,7 @@ class OpeningErrorsTest {
         Proxy.newProxyInstance(
             type.getClassLoader(),
             new Class<?>[] {type},
-            (self, method, arguments) -> {
+            (_, method, arguments) -> {
               beforeCall.accept(method.getName());
               return method.invoke(delegate, arguments);
             }));

@@ -59,7 +59,7 @@ class OverloadTest {
   private static boolean awaitLatch(CountDownLatch latch) {
     try {
       return latch.await(20, SECONDS);
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       return false;
     }
   }
@@ -120,7 +120,7 @@ class OverloadTest {
         new InterceptingDisk(new FileDisk())
             .before(
                 Operation.FORCE,
-                call -> {
+                _ -> {
                   if (stalls.get()) {
                     block();
                   }

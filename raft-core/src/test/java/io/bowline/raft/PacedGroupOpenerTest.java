@@ -31,7 +31,7 @@ class PacedGroupOpenerTest {
                 started.add(group);
                 return new CompletableFuture<>();
               },
-              count -> {})
+              _ -> {})
           .start();
       environment.advance(ManualEnvironment.SECOND);
       assertThat(started).hasSize(8);
@@ -54,8 +54,8 @@ class PacedGroupOpenerTest {
                   network.transport("local:1"),
                   new GroupRegistry(self),
                   groups,
-                  group -> CompletableFuture.completedFuture(HostResult.failed("no")),
-                  count -> {})
+                  _ -> CompletableFuture.completedFuture(HostResult.failed("no")),
+                  _ -> {})
               .start();
       for (int i = 0; i < 50; i++) {
         environment.advance(ManualEnvironment.SECOND / 50);

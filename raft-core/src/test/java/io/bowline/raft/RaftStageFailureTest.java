@@ -118,7 +118,7 @@ class RaftStageFailureTest {
       breaks = false;
       assertThat(node.close(Polling.PATIENCE)).isTrue();
       await().until(() -> node.runtime().isIdle());
-      awaitServing(groups.group(groups.host(h -> {}), "g", new CountingMachine()).resume());
+      awaitServing(groups.group(groups.host(_ -> {}), "g", new CountingMachine()).resume());
     }
     real.close();
   }

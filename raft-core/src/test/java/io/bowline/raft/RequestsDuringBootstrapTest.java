@@ -56,7 +56,7 @@ class RequestsDuringBootstrapTest {
 
   private static void raceWithBootstraps(Path directory, int bootstraps) throws Exception {
     try (OneNodeGroups groups = new OneNodeGroups(directory)) {
-      RaftHost host = groups.host(h -> {});
+      RaftHost host = groups.host(_ -> {});
       for (int i = 0; i < bootstraps; i++) {
         RaftNode<String, Long> node =
             host.group(GroupId.of("g" + i), new CountingMachine())
@@ -76,7 +76,7 @@ class RequestsDuringBootstrapTest {
         }
 
         for (CompletableFuture<Outcome<Long>> call : calls) {
-          assertThat(call.handle((o, e) -> o).completeOnTimeout(null, 60, SECONDS).join())
+          assertThat(call.handle((o, _) -> o).completeOnTimeout(null, 60, SECONDS).join())
               .as("a request to group %d completes in time", i)
               .isNotNull();
         }

@@ -109,7 +109,7 @@ class SharedHostTest {
 
   @Test
   void hungStateMachinesDoNotBlockOtherGroups() throws Exception {
-    RaftHost host = groups.host(h -> {});
+    RaftHost host = groups.host(_ -> {});
     List<RaftNode<String, Long>> nodes = new ArrayList<>();
     for (int i = 0; i < STUCK; i++) {
       CountingMachine machine = new CountingMachine();
@@ -134,17 +134,17 @@ class SharedHostTest {
 
   @Test
   void hungCallbacksDoNotBlockOtherRequests() throws Exception {
-    RaftHost host = groups.host(h -> {});
+    RaftHost host = groups.host(_ -> {});
     CountingMachine machine = new CountingMachine();
     CountDownLatch hooked = new CountDownLatch(1);
     RaftNode<String, Long> node =
         awaitServing(groups.group(host, "stuck", machine).bootstrap(SINGLE_MEMBER));
     RaftNode<String, Long> other =
         awaitServing(groups.group(host, "other", new CountingMachine()).bootstrap(SINGLE_MEMBER));
-    machine.onApply = command -> await(hooked);
+    machine.onApply = _ -> await(hooked);
     List<CompletableFuture<Void>> hanging = new ArrayList<>();
     for (int i = 0; i < STUCK; i++) {
-      hanging.add(node.propose("x").thenAccept(outcome -> hang()));
+      hanging.add(node.propose("x").thenAccept(_ -> hang()));
     }
     // Let the commands apply only now that the callbacks are attached. A future that was already
     // complete would run hang() on the test thread.
@@ -160,11 +160,11 @@ class SharedHostTest {
     RaftNode<String, Long> node =
         awaitServing(
             groups
-                .group(groups.host(h -> {}), "g", new CountingMachine())
+                .group(groups.host(_ -> {}), "g", new CountingMachine())
                 .bootstrap(SINGLE_MEMBER));
 
     CompletableFuture<Outcome<Long>> outer =
-        node.propose("x").thenApply(outcome -> node.propose("y").join());
+        node.propose("x").thenApply(_ -> node.propose("y").join());
 
     assertThat(committed(outer)).isEqualTo(3);
   }

@@ -32,7 +32,7 @@ class SlowUserCodeTest {
   private ThreeNodeFixture open() throws RaftException {
     ThreeNodeFixture three =
         ThreeNodeFixture.withElections(
-            directory, ThreeNodeFixture::defaultEnvironment, (id, event) -> {});
+            directory, ThreeNodeFixture::defaultEnvironment, (_, _) -> {});
     three.commit("first");
     for (NodeId id : ThreeNodeFixture.IDS) {
       await().until(() -> three.events(id).contains("serves"));
@@ -59,7 +59,7 @@ class SlowUserCodeTest {
                   three
                       .node(slow)
                       .read("slow", ReadMode.linearizable())
-                      .whenComplete((outcome, failure) -> outstanding.decrementAndGet());
+                      .whenComplete((_, _) -> outstanding.decrementAndGet());
             }
             return !log.lines("state machine is not keeping up").isEmpty();
           });
@@ -93,7 +93,7 @@ class SlowUserCodeTest {
             ThreeNodeFixture.withElections(
                 directory,
                 ThreeNodeFixture::defaultEnvironment,
-                (id, event) -> {
+                (_, event) -> {
                   if (event.equals("gained") && !hasBlocked.getAndSet(true)) {
                     blockInUserCode();
                   }

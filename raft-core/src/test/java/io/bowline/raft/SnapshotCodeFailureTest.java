@@ -123,7 +123,7 @@ class SnapshotCodeFailureTest {
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             types,
-            (self, method, arguments) -> {
+            (_, method, arguments) -> {
               injectFault(method.getDeclaringClass().getSimpleName() + "." + method.getName());
               Object result;
               try {

@@ -36,7 +36,7 @@ class StableLeaderTest {
         new InterceptingDisk(new FileDisk())
             .before(
                 Operation.FORCE,
-                call -> clocks.forEach(clock -> clock.advance(Duration.ofSeconds(1))));
+                _ -> clocks.forEach(clock -> clock.advance(Duration.ofSeconds(1))));
     PauseSkippingEnvironment clock = new PauseSkippingEnvironment(id.value(), null, disk);
     clocks.add(clock);
     return clock;

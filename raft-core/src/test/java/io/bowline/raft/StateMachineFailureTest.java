@@ -310,9 +310,9 @@ class StateMachineFailureTest {
     Outcome<Long> outcome;
     try {
       outcome = call.get(time.toMillis(), MILLISECONDS);
-    } catch (TimeoutException e) {
+    } catch (TimeoutException _) {
       return Result.CALLER_WAITS;
-    } catch (ExecutionException e) {
+    } catch (ExecutionException _) {
       return Result.THROWN;
     } catch (InterruptedException e) {
       throw new AssertionError(e);

@@ -46,7 +46,7 @@ class StorageWithoutSnapshotsTest {
         Proxy.newProxyInstance(
             type.getClassLoader(),
             new Class<?>[] {type},
-            (self, method, arguments) ->
+            (_, method, arguments) ->
                 switch (method.getName().equals("snapshots")
                     ? null
                     : method.invoke(target, arguments)) {

@@ -162,7 +162,7 @@ class SyncableStateTest {
             .open();
     hosts.add(host);
     GroupId id = GroupId.of("g");
-    StateMachineFactory<String, Long> factory = directory -> new Database();
+    StateMachineFactory<String, Long> factory = _ -> new Database();
     return (usesFactory ? host.group(id, factory) : host.group(id, new Database()))
         .commands(Codec.utf8())
         .replies(Codec.int64())

@@ -25,7 +25,7 @@ class TemporaryShortageTest {
   @CsvSource({"identity.tmp, -background-", "peers.tmp, -background-", ".log, -apply-"})
   void failedOpenDoesNotHaltTheNode(String suffix, String thread) throws Exception {
     try (RestartableClusterFixture members = new RestartableClusterFixture(root)) {
-      members.disk = id -> refusingDisk(suffix, thread);
+      members.disk = _ -> refusingDisk(suffix, thread);
       members.openAll(BOOTSTRAP);
       commit(members, "before");
       // After a restart, the apply stage has to read the log from disk.

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ViewReadTest {
   private static final QueryType<String, Long> COUNT =
       QueryType.of("count", Codec.utf8(), Codec.int64())
-          .waitingOn(offset -> "", (offset, sum) -> sum >= 1_000);
+          .waitingOn(_ -> "", (_, sum) -> sum >= 1_000);
 
   private final CountDownLatch release = new CountDownLatch(1);
   private final CompletableFuture<BooleanSupplier> cancelled = new CompletableFuture<>();
@@ -97,7 +97,7 @@ class ViewReadTest {
     node =
         awaitServing(
             groups
-                .host(host -> {})
+                .host(_ -> {})
                 .group(GroupId.of("g"), new Counter())
                 .commands(Codec.utf8())
                 .replies(Codec.int64())
@@ -171,7 +171,7 @@ class ViewReadTest {
     long before = committed(node.propose("x"));
     CompletableFuture<Outcome<Long>> watch =
         node.await(
-            COUNT.waitingOn(any -> "", (any, count) -> count > before), "0", Duration.ofMinutes(5));
+            COUNT.waitingOn(_ -> "", (_, count) -> count > before), "0", Duration.ofMinutes(5));
     eventually(cancelled::isDone);
 
     committed(node.propose("x"));

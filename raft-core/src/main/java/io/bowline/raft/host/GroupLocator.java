@@ -69,7 +69,7 @@ final class GroupLocator {
           || (isNew && lookups.size() == MAX_LOOKUPS)) {
         return CompletableFuture.completedFuture(Optional.empty());
       }
-      lookup = lookups.computeIfAbsent(group, any -> new Lookup(group, hosts));
+      lookup = lookups.computeIfAbsent(group, _ -> new Lookup(group, hosts));
       lookup.requestCount += requestCount;
       waitingRequests += requestCount;
     }
@@ -102,7 +102,7 @@ final class GroupLocator {
       after(TIMEOUT_NANOS, () -> finish(Optional.empty()));
       var _ =
           othersDue
-              .thenCompose(due -> result.isDone() ? votersDenied : ask(others))
+              .thenCompose(_ -> result.isDone() ? votersDenied : ask(others))
               .runAfterBoth(votersDenied, () -> finish(Optional.empty()));
     }
 

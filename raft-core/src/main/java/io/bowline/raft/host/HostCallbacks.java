@@ -20,7 +20,7 @@ public record HostCallbacks(
   public <T> CompletableFuture<T> deliver(CompletableFuture<T> internal, Runnable onEnd) {
     CompletableFuture<T> result = new CompletableFuture<>();
     var _ = internal.thenAccept(last -> run(() -> result.complete(last)));
-    var _ = result.whenComplete((last, cancelled) -> onEnd.run());
+    var _ = result.whenComplete((_, _) -> onEnd.run());
     return result;
   }
 

@@ -40,7 +40,7 @@ public final class StateHashCall {
     StateHashCall call = new StateHashCall(runtime, progress);
     CompletableFuture<Outcome<StateHash>> result = new CompletableFuture<>();
     var _ = call.outcome.thenAccept(done -> call.deliver(done, result));
-    var _ = result.whenComplete((done, failure) -> call.outcome.cancel(false));
+    var _ = result.whenComplete((_, _) -> call.outcome.cancel(false));
     Refusal refusal = runtime.unavailable();
     if (refusal == null) {
       refusal = call.submit(afterIndex, timeoutNanos);
@@ -61,13 +61,13 @@ public final class StateHashCall {
                 runtime.setup().storage().log().lastTime(),
                 hostScans,
                 runtime.comparator()::areRepliesDisputed,
-                () -> new StateHashCall(runtime, bytes -> {}).automaticRequest()));
+                () -> new StateHashCall(runtime, _ -> {}).automaticRequest()));
     runtime
         .comparator()
         .onOutvotedReport(() -> {
           if (runtime.stateHasher().wantsNoOp()) {
             // After a refusal, the member's next report causes another attempt.
-            var _ = new StateHashCall(runtime, bytes -> {}).proposeNoOp();
+            var _ = new StateHashCall(runtime, _ -> {}).proposeNoOp();
           }
         });
   }
@@ -92,7 +92,7 @@ public final class StateHashCall {
     long now = setup.environment().nanoTime();
     Runnable cancelTimer =
         setup.environment().schedule(now + timeoutNanos, () -> onTimeout(afterIndex));
-    var _ = outcome.whenComplete((done, failure) -> cancelTimer.run());
+    var _ = outcome.whenComplete((_, _) -> cancelTimer.run());
     var _ = outcome.thenAccept(this::trackFailure);
     return proposeNoOp();
   }

@@ -20,8 +20,7 @@ class CoalescedHeartbeatsTest {
   private static final Peer LEADER = new Peer(NodeId.of("n2"), new Incarnation(0, 2));
 
   private final ManualEnvironment environment = new ManualEnvironment();
-  private final CoalescedHeartbeats heartbeats =
-      new CoalescedHeartbeats(environment, (to, lost) -> {});
+  private final CoalescedHeartbeats heartbeats = new CoalescedHeartbeats(environment, (_, _) -> {});
   private final Set<String> woken = new LinkedHashSet<>();
 
   private QuiescentGroups.Registration quiesce(String group, long timeoutNanos) {

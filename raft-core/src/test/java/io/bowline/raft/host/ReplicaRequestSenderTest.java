@@ -23,7 +23,7 @@ class ReplicaRequestSenderTest {
   private final ManualEnvironment environment = new ManualEnvironment();
   private final List<HostMessage> sent = new ArrayList<>();
   private final ReplicaRequestSender sender =
-      new ReplicaRequestSender(environment, (to, message) -> sent.add(message), new NoGroups());
+      new ReplicaRequestSender(environment, (_, message) -> sent.add(message), new NoGroups());
   private final CompletableFuture<HostMessage.Reply> reply =
       sender.send(PEER, id -> new HostMessage.CheckReplica(id, GroupId.of("g"), true), 5 * SECOND);
 

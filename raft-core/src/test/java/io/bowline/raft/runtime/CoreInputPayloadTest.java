@@ -17,7 +17,7 @@ class CoreInputPayloadTest {
     assertThat(fresh.firstIndex()).isEqualTo(13);
     assertThat(fresh.lastIndex()).isEqualTo(14);
     assertThat(fresh.slice(0)).isEqualTo(sent.range(13, 14).slice(0));
-    fresh.writeTo((bytes, from, length) -> assertThat(bytes).hasSize(length));
+    fresh.writeTo((bytes, _, length) -> assertThat(bytes).hasSize(length));
     assertThat(fresh.range(14, 14).slice(0)).isEqualTo(sent.range(14, 14).slice(0));
   }
 

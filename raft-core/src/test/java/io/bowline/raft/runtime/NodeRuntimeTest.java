@@ -214,7 +214,7 @@ class NodeRuntimeTest {
 
     for (Runnable submitTask :
         List.<Runnable>of(
-            () -> node.runtime.status(status -> {}),
+            () -> node.runtime.status(_ -> {}),
             () -> guarded.executor(Stage.BACKGROUND).execute(() -> {}),
             () -> guarded.schedule(environment.nanoTime() + 1, () -> {}),
             () -> node.runtime.callbacks().execute(() -> {}))) {

@@ -30,7 +30,7 @@ class ReadmeReportTest {
   private static final RocksService STORES_ONE =
       RocksService.of(Visits.COUNTS)
           .command(
-              Visits.VISIT, (guest, tx) -> tx.merge(Visits.COUNTS, guest, 1L, (n, one) -> one));
+              Visits.VISIT, (guest, tx) -> tx.merge(Visits.COUNTS, guest, 1L, (_, one) -> one));
 
   @Property(seed = "1", shrinking = ShrinkingMode.FULL)
   @AddLifecycleHook(KeepsTheFailure.class)
@@ -38,8 +38,8 @@ class ReadmeReportTest {
     RaftProperty.run(
         RunPlan.of(seed).withNodes(3).withClients(2).withSchedule(FaultSchedule.none()),
         ServiceUnderTest.of(STORES_ONE)
-            .asking(random -> Visits.VISIT.command("ada"))
-            .explainedBy(0L, (n, visit) -> n + 1, (n, visit) -> Visits.VISIT.reply(n)));
+            .asking(_ -> Visits.VISIT.command("ada"))
+            .explainedBy(0L, (n, _) -> n + 1, (n, _) -> Visits.VISIT.reply(n)));
   }
 
   @Provide

@@ -9,10 +9,10 @@ class VisitsSimTest {
   void countsEachVisitOnceUnderRandomFaults(SimCluster cluster) {
     cluster.run(
         ServiceUnderTest.of(Visits.SERVICE)
-            .asking(random -> Visits.VISIT.command("ada")) // Generates commands.
+            .asking(_ -> Visits.VISIT.command("ada")) // Generates commands.
             // A model: the initial state, the state after a command, and the expected reply.
-            .explainedBy(0L, (n, visit) -> n + 1, (n, visit) -> Visits.VISIT.reply(n))
+            .explainedBy(0L, (n, _) -> n + 1, (n, _) -> Visits.VISIT.reply(n))
             // Generates queries, and computes the expected reply from the model's state.
-            .reading(Visits.COUNT, random -> "ada", (Long n, String guest) -> n));
+            .reading(Visits.COUNT, _ -> "ada", (Long n, String _) -> n));
   }
 }

@@ -6,7 +6,7 @@ import io.bowline.raft.model.GroupId;
 @FunctionalInterface
 public interface Authorizer {
   /** Allows every authenticated caller to use every group. */
-  Authorizer ALL_GROUPS = (caller, group) -> true;
+  Authorizer ALL_GROUPS = (_, _) -> true;
 
   /**
    * Returns whether the caller may use the group. Called on a transport thread when a stream first

@@ -202,7 +202,7 @@ final class GrpcListener {
     closer.start();
     try {
       server.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
     closer.interrupt();

@@ -220,7 +220,7 @@ public record Survey(List<Answer> answers) {
         host.getGroupsList()
             .forEach(view ->
                 groups
-                    .computeIfAbsent(view.getGroup(), any -> new ArrayList<>())
+                    .computeIfAbsent(view.getGroup(), _ -> new ArrayList<>())
                     .add(new Seen(answer.address(), host, view)));
       }
     }

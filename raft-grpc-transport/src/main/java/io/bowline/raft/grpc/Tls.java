@@ -123,7 +123,7 @@ public final class Tls {
      */
     public Builder certificate(Path file) {
       requireNonNull(file, "file");
-      keys.put("certificate", (sources, problems) -> sources.files(file, key));
+      keys.put("certificate", (sources, _) -> sources.files(file, key));
       return this;
     }
 
@@ -155,7 +155,7 @@ public final class Tls {
     public Builder keyStore(Path file, char[] password) {
       requireNonNull(file, "file");
       char[] copy = password.clone();
-      keys.put("keyStore", (sources, problems) -> sources.store(file, copy));
+      keys.put("keyStore", (sources, _) -> sources.store(file, copy));
       return this;
     }
 
@@ -184,7 +184,7 @@ public final class Tls {
      */
     public Builder keyManager(Supplier<? extends X509KeyManager> supplier) {
       requireNonNull(supplier, "supplier");
-      keys.put("keyManager", (sources, problems) -> sources.manager(supplier));
+      keys.put("keyManager", (sources, _) -> sources.manager(supplier));
       return this;
     }
 
@@ -200,14 +200,14 @@ public final class Tls {
     /** Trusts the CA certificates in a PEM, DER or PKCS #7 file. */
     public Builder authorities(Path file) {
       requireNonNull(file, "file");
-      return trustOnce("authorities", problems -> TrustSources.file(file));
+      return trustOnce("authorities", _ -> TrustSources.file(file));
     }
 
     /** Trusts the certificate entries of a PKCS12 or JKS file. The password may be empty. */
     public Builder trustStore(Path file, char[] password) {
       requireNonNull(file, "file");
       char[] copy = password.clone();
-      return trustOnce("trustStore", problems -> TrustSources.store(file, copy));
+      return trustOnce("trustStore", _ -> TrustSources.store(file, copy));
     }
 
     /**
@@ -238,7 +238,7 @@ public final class Tls {
      */
     public Builder trustManager(Supplier<? extends X509TrustManager> supplier) {
       requireNonNull(supplier, "supplier");
-      return trustOnce("trustManager", problems -> TrustSources.manager(supplier));
+      return trustOnce("trustManager", _ -> TrustSources.manager(supplier));
     }
 
     /**

@@ -77,7 +77,7 @@ class AdminTest {
             (id, transport) ->
                 transport
                     .tls(tls("node/" + id))
-                    .authorizer((caller, of) -> !caller.name().equals("intern")));
+                    .authorizer((caller, _) -> !caller.name().equals("intern")));
     leader = group.hosts.get(group.leader()).address();
   }
 
@@ -100,7 +100,7 @@ class AdminTest {
   }
 
   private AdminOutcome outcome(GrpcAdmin admin, AdminRequest.Builder request) throws IOException {
-    return admin.ask(leader, request.build(), TIMEOUT, other -> {}).getOutcome();
+    return admin.ask(leader, request.build(), TIMEOUT, _ -> {}).getOutcome();
   }
 
   private RaftClient<String, Long> client(String name) {
@@ -249,7 +249,7 @@ class AdminTest {
         .get(leads)
         .serveAdmin(
             group.hosts.get(leads),
-            (id, settings, backup) -> {
+            (_, _, backup) -> {
               try {
                 got.add(Arrays.hashCode(backup.readAllBytes()));
               } catch (IOException e) {

@@ -194,13 +194,13 @@ class BackupTest {
             .build();
     Duration timeout = Duration.ofMinutes(1);
     try (GrpcAdmin admin = GrpcAdmin.plaintext()) {
-      assertThat(admin.ask(host.address(), backup, timeout, part -> {}).getOutcome().getBytes())
+      assertThat(admin.ask(host.address(), backup, timeout, _ -> {}).getOutcome().getBytes())
           .isPositive();
 
       node.close();
       group(host, new LargeSnapshotStateMachine(STATE_BYTES), "joining").join();
 
-      assertThat(admin.ask(host.address(), backup, timeout, part -> {}).getOutcome().getReason())
+      assertThat(admin.ask(host.address(), backup, timeout, _ -> {}).getOutcome().getReason())
           .isEqualTo("NOT_LEADER");
     }
   }
@@ -235,7 +235,7 @@ class BackupTest {
         await()
             .until(
                 () -> node.admin().within(Duration.ofSeconds(3)).backup(sink(stall)).join(),
-                outcome -> stalls.get());
+                _ -> stalls.get());
     assertThat(stalled).extracting("reason").isEqualTo(BackupOutcome.Reason.TIMED_OUT);
     for (int i = 0; i < 3; i++) {
       assertThat(node.propose("one").join()).isInstanceOf(Outcome.Committed.class);

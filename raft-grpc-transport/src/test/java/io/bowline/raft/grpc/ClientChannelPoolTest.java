@@ -51,7 +51,7 @@ class ClientChannelPoolTest {
             next.close();
           }
         }
-      } catch (IOException closed) {
+      } catch (IOException _) {
         // The test has closed the server socket.
       }
     }

@@ -130,8 +130,8 @@ class CommandValidationTest {
             1,
             node ->
                 Stock.configure(node.group(new Stock()))
-                    .admit((submitter, command) -> !command.equals(new Add("first", null)))
-                    .admit((submitter, command) -> !command.equals(new Add("second", null)))
+                    .admit((_, command) -> !command.equals(new Add("first", null)))
+                    .admit((_, command) -> !command.equals(new Add("second", null)))
                     .listener(failingListener.apply("first"))
                     .listener(failingListener.apply("second")))) {
       assertInvalid(cluster.client().submitAndWait(new Add("first", null)), "does not admit");
@@ -216,7 +216,7 @@ class CommandValidationTest {
   void newCommandWaitsForARaiseThatIsCommittedButNotApplied() {
     Gate gate = new Gate();
     Codec<String> withoutNew =
-        Codec.of(text -> new byte[0], bytes -> bytes.get() == 'n' ? null : "old");
+        Codec.of(_ -> new byte[0], bytes -> bytes.get() == 'n' ? null : "old");
     try (var cluster = upgradedNode(gate, group -> group.legacyCommands(1, withoutNew))) {
       RaftNode<String, Long> leader = cluster.node(N1);
       assertInvalid(leader.propose("new").join(), "decoded it to null");
@@ -285,7 +285,7 @@ class CommandValidationTest {
         GrpcClientTransport outside = GrpcClientTransport.builder().tls(clientTls).build()) {
       RaftNode<String, Long> node =
           withCodecs(host.group(TestHost.GROUP, new Gate()))
-              .admit((submitter, command) -> seen.add(submitter) && submitter.isMember())
+              .admit((submitter, _) -> seen.add(submitter) && submitter.isMember())
               .directory(directory.resolve("data"))
               .bootstrap(Membership.of(Member.voter(N1, host.address())));
       try (var member = node.openClient();

@@ -312,7 +312,7 @@ class FloodTest {
     CompletableFuture<Void> sent =
         CompletableFuture.runAsync(() ->
             IntStream.range(0, 400)
-                .forEach(i -> sendPartialMessage(flood, flood.openClientStream(), 30)));
+                .forEach(_ -> sendPartialMessage(flood, flood.openClientStream(), 30)));
 
     await().atMost(Duration.ofSeconds(30)).until(() -> pool.receivedBytes() > 65 << 20);
     await()

@@ -125,7 +125,7 @@ class HaltVisibilityTest {
     var broken =
         host.<String, String>group(
                 GROUP,
-                path -> {
+                _ -> {
                   throw new IOException("locked");
                 })
             .directory(directory);
@@ -145,7 +145,7 @@ class HaltVisibilityTest {
         host.directory(
             directory,
             StorageOptions.defaults(),
-            (owner, id) -> {
+            (_, _) -> {
               if (broken.getAndSet(false)) {
                 throw new IllegalStateException("no settings");
               }
@@ -154,9 +154,9 @@ class HaltVisibilityTest {
     group().storage(groups.place(GROUP)).bootstrap(members()).close();
     broken.set(true);
 
-    groups.resumeAll(done -> {}).join();
+    groups.resumeAll(_ -> {}).join();
     assertThat(gauge("bowline.halted")).containsExactly(1.0);
-    groups.resumeAll(done -> {}).join();
+    groups.resumeAll(_ -> {}).join();
     await().untilAsserted(() -> assertThat(gauge("bowline.halted")).containsExactly(0.0));
   }
 
@@ -193,7 +193,7 @@ class HaltVisibilityTest {
   private ServingStatus liveness() {
     ManagedChannel channel =
         Grpc.newChannelBuilder(host.address(), InsecureChannelCredentials.create())
-            .proxyDetector(target -> null)
+            .proxyDetector(_ -> null)
             .build();
     try {
       return HealthGrpc.newBlockingStub(channel)

@@ -111,7 +111,7 @@ class HostDirectoriesTest {
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {Transport.class},
-            (proxy, method, arguments) -> {
+            (_, method, arguments) -> {
               messages.addAndGet(method.getName().equals("send") ? 1 : 0);
               return method.invoke(real, arguments);
             });

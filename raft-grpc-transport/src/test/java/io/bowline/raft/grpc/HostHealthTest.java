@@ -64,7 +64,7 @@ class HostHealthTest {
             .open();
     ManagedChannel channel =
         Grpc.newChannelBuilder("dns:///" + host.address(), InsecureChannelCredentials.create())
-            .proxyDetector(target -> null)
+            .proxyDetector(_ -> null)
             .build();
     Thread closing = new Thread(() -> host.close(Duration.ofSeconds(30)), "closing");
     try {

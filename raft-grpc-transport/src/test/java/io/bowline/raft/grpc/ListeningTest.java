@@ -175,7 +175,7 @@ class ListeningTest {
       ManagedChannel channel =
           Grpc.newChannelBuilder(
                   "dns:///" + host.transport.address(), InsecureChannelCredentials.create())
-              .proxyDetector(target -> null)
+              .proxyDetector(_ -> null)
               .build();
       try {
         assertThat(status(channel, "")).isEqualTo(ServingStatus.SERVING);
@@ -203,7 +203,7 @@ class ListeningTest {
       ManagedChannel channel =
           Grpc.newChannelBuilder(
                   "dns:///" + host.transport.address(), InsecureChannelCredentials.create())
-              .proxyDetector(target -> null)
+              .proxyDetector(_ -> null)
               .build();
       try {
         host.serve();

@@ -71,7 +71,7 @@ final class LiveResourceCounts {
   private static String target(Path file) {
     try {
       return Files.readSymbolicLink(file).toString();
-    } catch (IOException e) {
+    } catch (IOException _) {
       return ""; // The descriptor was closed concurrently.
     }
   }

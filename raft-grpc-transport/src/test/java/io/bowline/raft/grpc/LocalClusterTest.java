@@ -74,7 +74,7 @@ class LocalClusterTest {
     CompletableFuture<Void> running = new CompletableFuture<>();
     List<Object> seen = new CopyOnWriteArrayList<>();
     LeaderTask<String, Long> task =
-        lead -> {
+        _ -> {
           running.complete(null);
           return () -> seen.addAll(List.of(started.join().client(), started.join().nodes()));
         };

@@ -104,7 +104,7 @@ class MetricsAndTracingTest {
             Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {Tracer.class},
-                (self, method, arguments) -> {
+                (_, _, _) -> {
                   throw new IllegalStateException("broken");
                 });
     try (ThreeNodeCluster others =

@@ -107,7 +107,7 @@ class PeerReachabilityTest {
     TestHost n2 = start("n2");
     InetAddress nobody = InetAddresses.forString("127.0.0.77");
     AddressResolverProvider.system =
-        name -> new InetAddress[] {nobody, InetAddresses.forString("127.0.0.1")};
+        _ -> new InetAddress[] {nobody, InetAddresses.forString("127.0.0.1")};
 
     dial(n1, n2, "two.example:" + port(n2));
 
@@ -127,7 +127,7 @@ class PeerReachabilityTest {
         .until(
             () -> !warnings.containing("peer gone", "no address found for late.invalid").isEmpty());
 
-    AddressResolverProvider.system = name -> system.addresses("127.0.0.1");
+    AddressResolverProvider.system = _ -> system.addresses("127.0.0.1");
 
     await().until(() -> n1.send(n2, vote(n1)));
   }
@@ -213,10 +213,10 @@ class PeerReachabilityTest {
     CountDownLatch answered = new CountDownLatch(1);
     open.add(answered::countDown);
     AddressResolverProvider.system =
-        name -> {
+        _ -> {
           try {
             answered.await();
-          } catch (InterruptedException e) {
+          } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
           }
           return system.addresses("127.0.0.1");
@@ -296,13 +296,13 @@ class PeerReachabilityTest {
     TestHost n1 = start("n1");
     TestHost n2 = start("n2");
     AddressResolverProvider.system =
-        name -> {
+        _ -> {
           throw new StackOverflowError("resolver failure");
         };
     dial(n1, n2, "broken.example:" + port(n2));
     await().until(() -> !warnings.containing("resolver failure").isEmpty());
 
-    AddressResolverProvider.system = name -> system.addresses("127.0.0.1");
+    AddressResolverProvider.system = _ -> system.addresses("127.0.0.1");
 
     await().until(() -> n1.send(n2, vote(n1)));
   }

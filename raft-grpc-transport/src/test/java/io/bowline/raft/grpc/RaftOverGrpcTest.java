@@ -163,7 +163,7 @@ class RaftOverGrpcTest {
     for (RaftHost host : hosts) {
       ManagedChannel channel =
           Grpc.newChannelBuilder("dns:///" + host.address(), InsecureChannelCredentials.create())
-              .proxyDetector(target -> null)
+              .proxyDetector(_ -> null)
               .build();
       try {
         HealthGrpc.HealthBlockingStub health = HealthGrpc.newBlockingStub(channel);

@@ -43,7 +43,7 @@ final class RawHttp2Connection implements AutoCloseable {
   private void write(byte[] bytes) {
     try {
       socket.getOutputStream().write(bytes);
-    } catch (IOException closed) {
+    } catch (IOException _) {
       // Ignore a closed connection. Tests check for it with isClosedWithin.
     }
   }

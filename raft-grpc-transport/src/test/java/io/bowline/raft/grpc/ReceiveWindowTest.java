@@ -64,7 +64,7 @@ class ReceiveWindowTest {
         threads.execute(() -> forward(sender, receiver, () -> true));
         threads.execute(() -> forward(receiver, sender, () -> forwardsReplies));
       }
-    } catch (IOException closed) {
+    } catch (IOException _) {
       // The test has ended.
     }
   }
@@ -78,7 +78,7 @@ class ReceiveWindowTest {
           to.getOutputStream().write(buffer, 0, count);
         }
       }
-    } catch (IOException closed) {
+    } catch (IOException _) {
       // One of the hosts has closed the connection.
     }
   }

@@ -60,7 +60,7 @@ class RemoteViewReadTest {
       return List.of(
           SCAN.handledOnView(
               () -> view,
-              (open, request, cancelled) -> {
+              (_, request, cancelled) -> {
                 calls.add(cancelled);
                 release.await();
                 return request;

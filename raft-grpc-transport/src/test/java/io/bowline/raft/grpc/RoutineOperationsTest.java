@@ -148,7 +148,7 @@ class RoutineOperationsTest {
         .during(Duration.ofMillis(300))
         .untilAsserted(() -> assertThat(warnings.containing("peer gone")).isEmpty());
     open(id, address);
-    assertThat(storage(id).resumeAll(count -> {}).join().problems()).isEmpty();
+    assertThat(storage(id).resumeAll(_ -> {}).join().problems()).isEmpty();
     awaitServing();
   }
 

@@ -73,7 +73,7 @@ class SharedStreamLifetimeTest {
   void clientStreamOutlivesItsDialTimeout() {
     try (NoDialTimeout timer = new NoDialTimeout(new ManualScheduler());
         GrpcClientTransport clients =
-            NoDialTimeout.clients(GrpcClientTransport.builder().plaintext(), original -> timer)) {
+            NoDialTimeout.clients(GrpcClientTransport.builder().plaintext(), _ -> timer)) {
       ClientTransport.Connection connection = clients.connect(node.transport.address(), events);
       await().until(() -> events.opened);
 

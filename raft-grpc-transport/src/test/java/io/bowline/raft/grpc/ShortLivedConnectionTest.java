@@ -49,7 +49,7 @@ class ShortLivedConnectionTest {
     private static void reset(Socket socket) {
       try (socket) {
         socket.setSoLinger(true, 0);
-      } catch (IOException alreadyClosed) {
+      } catch (IOException _) {
         // The peer closed the connection first.
       }
     }

@@ -158,7 +158,7 @@ class SlowOrFailingCallsTest {
       List<CompletableFuture<Outcome<String>>> waiting =
           List.of(client.query("a"), client.query("b", ReadMode.anyMember()));
 
-      await().until(() -> leader.admin().transfer().thenApply(any -> !leader.isLeader()).join());
+      await().until(() -> leader.admin().transfer().thenApply(_ -> !leader.isLeader()).join());
 
       assertThat(waiting)
           .allSatisfy(read -> assertThat(read).succeedsWithin(PATIENCE).matches(Outcome::hasReply));
@@ -175,10 +175,10 @@ class SlowOrFailingCallsTest {
             .cluster(ClusterId.of("test"))
             .node(NodeId.of("n1"))
             .transport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build())
-            .callbackExecutor(task -> {})
+            .callbackExecutor(_ -> {})
             .open();
     hosts.add(host);
 
-    assertThat(host.drain(PATIENCE, progress -> {})).succeedsWithin(PATIENCE);
+    assertThat(host.drain(PATIENCE, _ -> {})).succeedsWithin(PATIENCE);
   }
 }

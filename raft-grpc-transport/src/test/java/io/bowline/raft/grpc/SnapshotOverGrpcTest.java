@@ -65,7 +65,7 @@ class SnapshotOverGrpcTest {
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {Transport.class},
-            (proxy, method, arguments) -> {
+            (_, method, arguments) -> {
               if (method.getName().equals("send")
                   && arguments[2] instanceof Message.SnapshotChunk chunk
                   && chunk.offset() > maxChunkOffset) {
@@ -139,7 +139,7 @@ class SnapshotOverGrpcTest {
   private long receivedBytes() {
     try {
       return Files.size(root.resolve("n3/snapshots/received.tmp"));
-    } catch (IOException e) {
+    } catch (IOException _) {
       return 0;
     }
   }

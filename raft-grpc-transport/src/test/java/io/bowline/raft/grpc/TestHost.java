@@ -57,7 +57,7 @@ public final class TestHost implements TransportHandler, AutoCloseable {
   final AtomicLong requests = new AtomicLong();
   private final Queue<Runnable> held = new ConcurrentLinkedQueue<>();
   volatile boolean holdAnswers;
-  public volatile Function<ReplicaState, @Nullable String> refusalPolicy = replicaState -> null;
+  public volatile Function<ReplicaState, @Nullable String> refusalPolicy = _ -> null;
   volatile Function<ClientRequest, ClientReply> answer =
       request -> new ClientReply.Unknown(request.id(), "default test reply");
 

@@ -41,7 +41,7 @@ final class ThreeNodeCluster implements AutoCloseable {
 
   ThreeNodeCluster(Path directory, UnaryOperator<RaftHost.Builder> configureHost)
       throws RaftException {
-    this(directory, configureHost, (id, transport) -> transport.plaintext());
+    this(directory, configureHost, (_, transport) -> transport.plaintext());
   }
 
   ThreeNodeCluster(

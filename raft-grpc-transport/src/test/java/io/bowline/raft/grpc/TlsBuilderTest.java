@@ -134,14 +134,12 @@ class TlsBuilderTest {
     }
     Object session =
         Proxy.newProxyInstance(
-            getClass().getClassLoader(),
-            new Class<?>[] {SSLSession.class},
-            (self, method, arguments) -> chain);
+            getClass().getClassLoader(), new Class<?>[] {SSLSession.class}, (_, _, _) -> chain);
     AccessControl access =
         new AccessControl(
             byDns("n1.raft.example.org").context(),
             null,
-            (caller, group) -> !caller.name().equals(denied));
+            (caller, _) -> !caller.name().equals(denied));
     Caller caller =
         access.authenticate(
             AccessControl.Endpoint.CLIENT,

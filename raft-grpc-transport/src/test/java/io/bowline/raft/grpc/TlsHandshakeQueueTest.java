@@ -37,12 +37,12 @@ class TlsHandshakeQueueTest {
       var context = (TransportContext) field(node.transport, "context");
       TlsHandshakeThread handshakes = context.loops.handshakes;
       var thread = (ThreadPoolExecutor) field(handshakes, "thread");
-      handshakes.newExecutor(reason -> {}).execute(released::join);
+      handshakes.newExecutor(_ -> {}).execute(released::join);
       RecordingListener listener = new RecordingListener();
       clients.connect(node.transport.address(), listener);
       await().during(Duration.ofSeconds(1)).until(() -> thread.getQueue().size() == 1);
       for (int i = 0; i < others; i++) {
-        handshakes.newExecutor(reason -> {}).execute(() -> {});
+        handshakes.newExecutor(_ -> {}).execute(() -> {});
       }
 
       released.complete(true);

@@ -97,7 +97,7 @@ class TypedQueryTest {
         new Accounts() {
           @Override
           public List<QueryType.Handler<?, ?>> queryHandlers() {
-            return List.of(BALANCE.handledBy(account -> 1L), BALANCE.handledBy(account -> 2L));
+            return List.of(BALANCE.handledBy(_ -> 1L), BALANCE.handledBy(_ -> 2L));
           }
         };
 

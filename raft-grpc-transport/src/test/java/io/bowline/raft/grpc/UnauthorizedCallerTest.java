@@ -144,7 +144,7 @@ class UnauthorizedCallerTest {
                 builder
                     .authenticator(
                         token -> Optional.of(token).filter(name -> !name.equals("expired")))
-                    .authorizer((caller, group) -> caller.name().equals("shop")));
+                    .authorizer((caller, _) -> caller.name().equals("shop")));
     Tls none = Tls.trusting(TestHost.CLUSTER, ours.issue(directory).authorities());
     Queue<String> tokens = new ArrayDeque<>(List.of("shop", "blog", "expired"));
     GrpcClientTransport clients =
@@ -347,8 +347,8 @@ class UnauthorizedCallerTest {
             "n1",
             builder ->
                 builder
-                    .authorizer((caller, group) -> !caller.name().equals("blog"))
-                    .authorizer((caller, group) -> !caller.name().equals("wiki")));
+                    .authorizer((caller, _) -> !caller.name().equals("blog"))
+                    .authorizer((caller, _) -> !caller.name().equals("wiki")));
 
     for (String name : List.of("blog", "wiki")) {
       var client = GrpcClientTransport.builder().tls(tls("test/client/" + name));
@@ -411,7 +411,7 @@ class UnauthorizedCallerTest {
   @ParameterizedTest
   @ValueSource(strings = {"secret\n", "secret\r\n", "\0secret", "secreté"})
   void malformedTokenIsNeitherSentNorIncludedInTheError(String token) throws Exception {
-    TestHost node = node("n1", builder -> builder.authenticator(any -> Optional.empty()));
+    TestHost node = node("n1", builder -> builder.authenticator(_ -> Optional.empty()));
     Tls anonymous = Tls.trusting(TestHost.CLUSTER, ours.issue(directory).authorities());
 
     assertThat(
@@ -454,7 +454,7 @@ class UnauthorizedCallerTest {
 
   @Test
   void callWithRejectedCredentialsFailsBeforeItsDeadline() throws Exception {
-    TestHost node = node("n1", builder -> builder.authenticator(token -> Optional.empty()));
+    TestHost node = node("n1", builder -> builder.authenticator(_ -> Optional.empty()));
     Tls none = Tls.trusting(TestHost.CLUSTER, ours.issue(directory).authorities());
     try (RaftClient<String, Long> client =
         RaftClient.builder()

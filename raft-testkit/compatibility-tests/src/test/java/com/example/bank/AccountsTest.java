@@ -49,11 +49,9 @@ class AccountsTest {
   void survivesItsRelease(SimCluster cluster) {
     var released =
         ServiceUnderTest.of(Accounts.SERVICE)
-            .asking(random -> Accounts.DEPOSIT.command(new Accounts.Deposit("ada", 5)));
+            .asking(_ -> Accounts.DEPOSIT.command(new Accounts.Deposit("ada", 5)));
     cluster.run(
-        ServiceUnderTest.of(VERSION_2)
-            .asking(random -> CLOSE.command("ada"))
-            .upgradedFrom(released));
+        ServiceUnderTest.of(VERSION_2).asking(_ -> CLOSE.command("ada")).upgradedFrom(released));
   }
 
   @Test

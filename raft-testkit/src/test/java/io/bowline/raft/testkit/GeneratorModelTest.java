@@ -63,12 +63,12 @@ class GeneratorModelTest {
   private static ServiceUnderTest<Long, Long, Revisions> unmodelled(
       BiPredicate<Long, Long> matches) {
     return ServiceUnderTest.of(() -> new Revisions(matches), Codec.int64(), Codec.int64())
-        .asking(withModel((RandomGenerator random, Long revision) -> revision));
+        .asking(withModel((RandomGenerator _, Long revision) -> revision));
   }
 
   private static ServiceUnderTest<Long, Long, Revisions> modelled(BiPredicate<Long, Long> matches) {
     return unmodelled(matches)
-        .explainedBy(0L, (n, named) -> n.equals(named) ? n + 1_000 : n, (n, any) -> n);
+        .explainedBy(0L, (n, named) -> n.equals(named) ? n + 1_000 : n, (n, _) -> n);
   }
 
   private static long record(List<Long> seen, long revision) {
@@ -82,10 +82,10 @@ class GeneratorModelTest {
     List<Long> typed = new ArrayList<>();
     var service =
         modelled(Long::equals)
-            .querying(withModel((RandomGenerator random, Long n) -> record(plain, n)))
+            .querying(withModel((RandomGenerator _, Long n) -> record(plain, n)))
             .reading(
                 AGE,
-                withModel((RandomGenerator random, Long n) -> record(typed, n)),
+                withModel((RandomGenerator _, Long n) -> record(typed, n)),
                 (Long n, Long seen) -> n - seen);
 
     long hash = RaftProperty.run(PLAN, service).hash();
@@ -110,7 +110,7 @@ class GeneratorModelTest {
     var old =
         unmodelled(Long::equals)
             .asking(
-                withModel((RandomGenerator random, String text) -> {
+                withModel((RandomGenerator _, String text) -> {
                   ofOld.add(text);
                   return Long.valueOf(text);
                 }))
@@ -118,10 +118,10 @@ class GeneratorModelTest {
             .explainedBy(
                 "0",
                 (text, named) -> text.equals("" + named) ? "" + (named + 1_000) : text,
-                (text, any) -> -1L);
+                (_, _) -> -1L);
     var service =
         modelled(Long::equals)
-            .asking(withModel((RandomGenerator random, Long n) -> record(ofNew, n)))
+            .asking(withModel((RandomGenerator _, Long n) -> record(ofNew, n)))
             .upgradedFrom(old);
 
     RaftProperty.run(PLAN.withUpgrade(true), service);

@@ -114,7 +114,7 @@ class LateReadTest {
                 copy.deadline = deadline;
                 return new Frozen(copy);
               },
-              (view, request, cancelled) -> view.seat().query(request)));
+              (view, request, _) -> view.seat().query(request)));
     }
   }
 
@@ -127,18 +127,18 @@ class LateReadTest {
       Kind kind, BiFunction<Long, Long, Status> answer, Function<Hold, Status> expected) {
     var service =
         ServiceUnderTest.of(() -> new Seat(answer), Codec.int64(), STATUSES)
-            .asking(random -> 1L)
+            .asking(_ -> 1L)
             .explainedBy(
                 new Hold(0, 0, false),
-                (hold, command) -> hold.renewed(),
+                (hold, _) -> hold.renewed(),
                 (hold, request) -> request == 1 ? DONE : expected.apply(hold))
             .advancingTime(Hold::at);
     return kind == Kind.PLAIN
-        ? service.querying(random -> 0L)
+        ? service.querying(_ -> 0L)
         : service.reading(
             kind == Kind.LOOKUP ? LOOKUP : ON_VIEW,
-            random -> 0L,
-            (Hold hold, Long request) -> expected.apply(hold));
+            _ -> 0L,
+            (Hold hold, Long _) -> expected.apply(hold));
   }
 
   private void assertPasses(Application<?, ?> service) {
@@ -150,7 +150,7 @@ class LateReadTest {
   @EnumSource
   void replyThatFitsNeitherSideOfTheDeadlineFails(Kind kind) {
     var wrong =
-        seat(kind, (any, left) -> new Status(left > 0 ? "held" : "booked", 0), h -> h.status(0));
+        seat(kind, (_, left) -> new Status(left > 0 ? "held" : "booked", 0), h -> h.status(0));
 
     var failure =
         assertThatThrownBy(() -> RaftProperty.run(PLAN, wrong))
@@ -170,7 +170,7 @@ class LateReadTest {
     assertPasses(
         seat(
             kind,
-            (any, left) -> new Status("held", Math.max(0, left)),
+            (_, left) -> new Status("held", Math.max(0, left)),
             hold ->
                 hold.status(
                     hold.isHeld() ? hold.deadline() - hold.now() : hold.deadline() == 0 ? 0 : -1)));
@@ -181,7 +181,7 @@ class LateReadTest {
     assertPasses(
         seat(
             Kind.LOOKUP,
-            (any, left) -> new Status(left > 0 ? "held" : "free", 1),
+            (_, left) -> new Status(left > 0 ? "held" : "free", 1),
             hold -> hold.status(hold.isHeld() ? 1 : 0)));
   }
 
@@ -190,8 +190,8 @@ class LateReadTest {
     assertPasses(
         seat(
             Kind.LOOKUP,
-            (any, left) -> new Status(left > 0 ? "free" : "stale", 0),
-            hold -> new Status("free", 0)));
+            (_, left) -> new Status(left > 0 ? "free" : "stale", 0),
+            _ -> new Status("free", 0)));
   }
 
   /** The model's timer hands the seat to a waiter, so it is held before and after that timer. */
@@ -229,7 +229,7 @@ class LateReadTest {
       }
     }
     var check =
-        new LateReadCheck<>(new Bean(false, 0), new Bean(true, 1), (b, t) -> new Bean(false, 2), 1);
+        new LateReadCheck<>(new Bean(false, 0), new Bean(true, 1), (_, _) -> new Bean(false, 2), 1);
 
     assertThat(check.find(9, bean -> bean, nanos -> new Bean(nanos < 5, 1), () -> true)).isNull();
   }
@@ -248,9 +248,8 @@ class LateReadTest {
                             hold.deadline() == 0 ? "free" : hold.isHeld() ? "held" : "expired", 0))
                 .advancingTime(LateReadTest::handOver, Hold::at);
 
-    assertPasses(stated.apply((any, left) -> new Status(left > 0 ? "held" : "expired", 0)));
-    assertThatThrownBy(
-            () -> RaftProperty.run(PLAN, stated.apply((any, left) -> new Status("held", 0))))
+    assertPasses(stated.apply((_, left) -> new Status(left > 0 ? "held" : "expired", 0)));
+    assertThatThrownBy(() -> RaftProperty.run(PLAN, stated.apply((_, _) -> new Status("held", 0))))
         .hasMessageStartingWith("MODEL broken")
         .hasMessageFindingMatch("the model expects .*state=expired");
   }
@@ -265,8 +264,7 @@ class LateReadTest {
                 hold -> hold.status(0))
             .reading(
                 LOOKUP,
-                random -> 2L,
-                (Hold hold, Long request) ->
-                    new Status(hold.deadline() == 0 ? "free" : "held", 0)));
+                _ -> 2L,
+                (Hold hold, Long _) -> new Status(hold.deadline() == 0 ? "free" : "held", 0)));
   }
 }

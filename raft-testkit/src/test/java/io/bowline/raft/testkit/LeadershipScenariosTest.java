@@ -73,7 +73,7 @@ class LeadershipScenariosTest {
 
   private List<Message> recordMessages() {
     List<Message> sent = new ArrayList<>();
-    network().observe((from, to, message) -> sent.add(message));
+    network().observe((_, _, message) -> sent.add(message));
     return sent;
   }
 
@@ -128,7 +128,7 @@ class LeadershipScenariosTest {
     List<Integer> killed = new ArrayList<>();
     Simulation simulation = cluster.cluster().simulation();
     network()
-        .observe((from, to, message) -> {
+        .observe((_, to, message) -> {
           if (message instanceof Message.TimeoutNow && killed.isEmpty()) {
             killed.add(to);
             simulation.world(simulation.now(), to, "dies", () -> cluster.cluster().crash(to));

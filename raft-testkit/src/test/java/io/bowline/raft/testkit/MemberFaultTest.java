@@ -40,7 +40,7 @@ class MemberFaultTest {
     cluster
         .cluster()
         .network()
-        .observe((from, to, message) -> {
+        .observe((from, _, message) -> {
           Membership own = cluster.cluster().protocol().node(from).effectiveMembership();
           if (from == leader
               && message instanceof Message.RequestVote

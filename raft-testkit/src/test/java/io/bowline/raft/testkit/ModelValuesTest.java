@@ -75,7 +75,7 @@ class ModelValuesTest {
   }
 
   private static <C> void runWith(Codec<C> codec, Supplier<C> commands) {
-    RaftProperty.run(PLAN, service(codec, Codec.int64(), any -> 1L).asking(r -> commands.get()));
+    RaftProperty.run(PLAN, service(codec, Codec.int64(), _ -> 1L).asking(_ -> commands.get()));
   }
 
   /** Keeps shared parts shared, and decodes a lambda to an instance of another class. */
@@ -105,12 +105,12 @@ class ModelValuesTest {
     Function<Function<byte[], byte[]>, Application<?, ?>> echo =
         expected ->
             service(Codec.bytes(), Codec.bytes(), bytes -> bytes)
-                .asking(random -> new byte[] {1})
-                .querying(random -> new byte[] {2})
-                .explainedBy(0, (n, any) -> n, (n, bytes) -> expected.apply(bytes));
+                .asking(_ -> new byte[] {1})
+                .querying(_ -> new byte[] {2})
+                .explainedBy(0, (n, _) -> n, (_, bytes) -> expected.apply(bytes));
 
     RaftProperty.run(PLAN, echo.apply(bytes -> bytes.clone()));
-    assertThatThrownBy(() -> RaftProperty.run(PLAN, echo.apply(bytes -> new byte[1])))
+    assertThatThrownBy(() -> RaftProperty.run(PLAN, echo.apply(_ -> new byte[1])))
         .hasMessageContaining("but the model expects bytes '\\x00'");
   }
 
@@ -124,8 +124,8 @@ class ModelValuesTest {
     @SuppressWarnings("unchecked")
     var model =
         (Model<Long, Request<Long>, Long>)
-            service(positive, positive, any -> 1L)
-                .explainedBy(0L, (n, any) -> n, (n, any) -> -1L)
+            service(positive, positive, _ -> 1L)
+                .explainedBy(0L, (n, _) -> n, (_, _) -> -1L)
                 .model();
 
     assertThat(model.step(0L, new Request<>(1L, false), 1L)).isNull();
@@ -136,8 +136,8 @@ class ModelValuesTest {
     RaftProperty.run(
         PLAN,
         service(Payment.codec(), Codec.int64(), payment -> ++payment.cents[0])
-            .asking(random -> new Payment(5))
-            .explainedBy(0, (n, any) -> n, (n, payment) -> payment.cents[0] + 1));
+            .asking(_ -> new Payment(5))
+            .explainedBy(0, (n, _) -> n, (_, payment) -> payment.cents[0] + 1));
   }
 
   @Test
@@ -151,7 +151,7 @@ class ModelValuesTest {
 
   @Test
   void codecThatChangesACommandFailsAScript() {
-    var names = SimulatedCluster.of(1).serve(service(TRIMMED, Codec.int64(), name -> 1L));
+    var names = SimulatedCluster.of(1).serve(service(TRIMMED, Codec.int64(), _ -> 1L));
 
     assertThatThrownBy(() -> names.tryToWrite(" ada")).hasMessageStartingWith("CODEC broken");
   }
@@ -189,7 +189,7 @@ class ModelValuesTest {
     for (int stage = 0; stage < 50; stage++) {
       last = new Step(List.of(last, last));
     }
-    var jobs = SimulatedCluster.of(1).serve(service(serialized(), Codec.int64(), job -> 1L));
+    var jobs = SimulatedCluster.of(1).serve(service(serialized(), Codec.int64(), _ -> 1L));
 
     assertThat(jobs.tryToWrite(last).orElseThrow()).isEqualTo(1);
   }

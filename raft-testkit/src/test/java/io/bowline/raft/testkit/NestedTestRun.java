@@ -63,7 +63,7 @@ public final class NestedTestRun implements TestExecutionListener {
    */
   public static List<String> logOf(Class<?> tests) {
     List<String> log = new ArrayList<>();
-    GuardedLogger.Diversion before = GuardedLogger.divert((level, text) -> log.add(text.get()));
+    GuardedLogger.Diversion before = GuardedLogger.divert((_, text) -> log.add(text.get()));
     try {
       run(tests);
     } finally {

@@ -49,7 +49,7 @@ class PrintedPlanTest {
   /** Fails at the very end, so that any difference between two runs changes the step. */
   private static Application<?, ?> failingService() {
     return ServiceUnderTest.of(DiaryStateMachine::new, Codec.utf8(), Codec.utf8())
-        .asking(random -> "note")
+        .asking(_ -> "note")
         .endingWith(end -> assertThat(end.replicas().size()).isZero());
   }
 

@@ -57,10 +57,9 @@ class QueryClockTest {
     @Override
     public List<QueryType.Handler<?, ?>> queryHandlers() {
       return List.of(
-          NOW.handledBy(none -> clock.getAsLong()),
-          NOW_ON_VIEW.<Closeable>handledOnView(
-              () -> () -> {}, (view, none, cancelled) -> clock.getAsLong()),
-          UNCHECKED.handledBy(none -> {
+          NOW.handledBy(_ -> clock.getAsLong()),
+          NOW_ON_VIEW.<Closeable>handledOnView(() -> () -> {}, (_, _, _) -> clock.getAsLong()),
+          UNCHECKED.handledBy(_ -> {
             estimates.addAndGet(clock.getAsLong() > lastTime ? 1 : 0);
             return 0L;
           }));
@@ -69,9 +68,9 @@ class QueryClockTest {
 
   private ServiceUnderTest<Long, Long, Clock> service() {
     return ServiceUnderTest.of(Clock::new, Codec.int64(), Codec.int64())
-        .asking(random -> 1L)
-        .explainedBy(0L, (now, command) -> now, (now, request) -> now)
-        .advancingTime((Long before, Long nanos) -> nanos);
+        .asking(_ -> 1L)
+        .explainedBy(0L, (now, _) -> now, (now, _) -> now)
+        .advancingTime((Long _, Long nanos) -> nanos);
   }
 
   @Test
@@ -79,11 +78,10 @@ class QueryClockTest {
     RaftProperty.run(
         PLAN,
         service()
-            .querying(random -> 0L)
-            .reading(NOW, random -> Optional.empty(), (Long now, Optional<Void> none) -> now)
-            .reading(
-                NOW_ON_VIEW, random -> Optional.empty(), (Long now, Optional<Void> none) -> now)
-            .reading(UNCHECKED, random -> Optional.empty()));
+            .querying(_ -> 0L)
+            .reading(NOW, _ -> Optional.empty(), (Long now, Optional<Void> _) -> now)
+            .reading(NOW_ON_VIEW, _ -> Optional.empty(), (Long now, Optional<Void> _) -> now)
+            .reading(UNCHECKED, _ -> Optional.empty()));
 
     assertThat(estimates).hasPositiveValue();
   }
@@ -92,10 +90,7 @@ class QueryClockTest {
   void wrongReadEndsTheListOfCommands() {
     var inMillis =
         service()
-            .reading(
-                NOW,
-                random -> Optional.empty(),
-                (Long now, Optional<Void> none) -> now / 1_000_000);
+            .reading(NOW, _ -> Optional.empty(), (Long now, Optional<Void> _) -> now / 1_000_000);
 
     assertThatThrownBy(() -> RaftProperty.run(PLAN, inMillis))
         .hasMessageContaining("after these 2 calls:")

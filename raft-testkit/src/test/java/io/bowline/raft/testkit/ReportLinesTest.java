@@ -47,7 +47,7 @@ class ReportLinesTest {
             .withSchedule(faults);
     var service =
         ServiceUnderTest.of(DiaryStateMachine::new, Codec.utf8(), Codec.utf8())
-            .asking(random -> "note")
+            .asking(_ -> "note")
             .endingWith(end -> assertThat(end.replicas()).isEmpty());
 
     String report = catchThrowable(() -> RaftProperty.run(plan, service)).getMessage();

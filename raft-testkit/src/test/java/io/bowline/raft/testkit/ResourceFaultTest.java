@@ -29,8 +29,7 @@ class ResourceFaultTest {
     // Several writes may be needed to use up the preallocated log space.
     boolean allCommitted =
         IntStream.range(0, 10)
-            .allMatch(
-                attempt -> diary.at(leader).tryToWrite(LARGE_COMMAND) instanceof Outcome.Committed);
+            .allMatch(_ -> diary.at(leader).tryToWrite(LARGE_COMMAND) instanceof Outcome.Committed);
     assertThat(allCommitted).isFalse();
 
     cluster.heal();
@@ -45,7 +44,7 @@ class ResourceFaultTest {
 
   @Test
   void fullDisksStopWritesUntilHealed() {
-    assertWritesFailUntilHealed(node -> new DiskFault.AllDisksFull());
+    assertWritesFailUntilHealed(_ -> new DiskFault.AllDisksFull());
   }
 
   @Test

@@ -70,7 +70,7 @@ class SampleStore implements StateMachine<String, String>, Snapshottable {
               next.put(key(command), command);
               return next;
             },
-            (before, after, request) -> before.getOrDefault(key(request), ""));
+            (before, _, request) -> before.getOrDefault(key(request), ""));
   }
 
   private static String key(String request) {

@@ -57,7 +57,7 @@ final class ShrinkTimerExamples {
     }
     return ServiceUnderTest.of(NeedsFirst::new, Codec.int64(), Codec.int64())
         .asking(List.of(1L, 2L))
-        .explainedBy(0, (n, any) -> n, (n, any) -> 1L);
+        .explainedBy(0, (n, _) -> n, (_, _) -> 1L);
   }
 
   static class FailingSimTest {

@@ -19,8 +19,7 @@ class SimulatedLogTest {
   void nodesLogToTraceInsteadOfProcessLogger() {
     List<String> processLog = new ArrayList<>();
     StringBuilder trace = new StringBuilder();
-    GuardedLogger.Diversion before =
-        GuardedLogger.divert((level, text) -> processLog.add(text.get()));
+    GuardedLogger.Diversion before = GuardedLogger.divert((_, text) -> processLog.add(text.get()));
     try {
       RunPlan plan = RunPlan.of(1).withNodes(3).withLength(Duration.ofSeconds(3));
       RunExtension settings = simulation -> SimulatedRun.settingsOf(plan, simulation);
@@ -52,8 +51,7 @@ class SimulatedLogTest {
     var files = cluster.cluster().protocol().node(cluster.cluster().slot(node)).snapshotFiles();
     files.get(1).damage(0, new byte[] {1}, true); // The header of the newest snapshot.
     List<String> processLog = new ArrayList<>();
-    GuardedLogger.Diversion before =
-        GuardedLogger.divert((level, text) -> processLog.add(text.get()));
+    GuardedLogger.Diversion before = GuardedLogger.divert((_, text) -> processLog.add(text.get()));
     try {
       cluster.settle();
     } finally {

@@ -35,7 +35,7 @@ class SimulatedWatchTest {
 
   private static final QueryType<String, Long> COUNT =
       QueryType.of("count", Codec.utf8(), Codec.int64())
-          .waitingOn(key -> key, (key, count) -> count > 0);
+          .waitingOn(key -> key, (_, count) -> count > 0);
 
   private enum Bug {
     NONE,
@@ -74,7 +74,7 @@ class SimulatedWatchTest {
           CHANGED.handledBy(request -> counts.getOrDefault(keyOf(request), 0L)),
           COUNT.handledOnView(
               () -> new View(bug == Bug.VIEW_IS_NO_COPY ? counts : Map.copyOf(counts)),
-              (view, key, cancelled) -> view.counts().getOrDefault(key, 0L)));
+              (view, key, _) -> view.counts().getOrDefault(key, 0L)));
     }
   }
 
@@ -87,9 +87,9 @@ class SimulatedWatchTest {
   private static ServiceUnderTest<String, Long, Counters> service(Bug bug) {
     return ServiceUnderTest.of(() -> new Counters(bug), Codec.utf8(), Codec.int64())
         .asking(random -> random.nextBoolean() ? "a" : "b")
-        .reading(COUNT, random -> "a")
-        .watching(CHANGED, random -> "b 0", (request, count) -> "b " + count)
-        .watching(COUNT, random -> "a", (key, count) -> key);
+        .reading(COUNT, _ -> "a")
+        .watching(CHANGED, _ -> "b 0", (_, count) -> "b " + count)
+        .watching(COUNT, _ -> "a", (key, _) -> key);
   }
 
   private static RunReport run(Bug bug) {

@@ -188,7 +188,7 @@ class SnapshotRoundTripTest {
                 () -> new ListCounter(Variant.SNAPSHOT_OF_REPLACED_LIST),
                 Codec.int64(),
                 Codec.int64())
-            .asking(random -> 1L);
+            .asking(_ -> 1L);
 
     SimulationFailure failure =
         LongStream.rangeClosed(1, 20)

@@ -22,8 +22,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Tests that a user's service runs on the storage layout that the test chooses. */
 class StorageLayoutSimTest {
   private static final Application<String, String> DIARY =
-      ServiceUnderTest.of(DiaryStateMachine::new, Codec.utf8(), Codec.utf8())
-          .asking(random -> "rain");
+      ServiceUnderTest.of(DiaryStateMachine::new, Codec.utf8(), Codec.utf8()).asking(_ -> "rain");
 
   @ParameterizedTest
   @EnumSource
@@ -69,7 +68,7 @@ class StorageLayoutSimTest {
     diary.write("rain");
     cluster.letPass(Duration.ofSeconds(3));
     long[] messages = new long[1];
-    cluster.cluster().network().observe((from, to, message) -> messages[0]++);
+    cluster.cluster().network().observe((_, _, _) -> messages[0]++);
 
     cluster.letPass(Duration.ofSeconds(5));
     assertThat(messages[0]).isZero();

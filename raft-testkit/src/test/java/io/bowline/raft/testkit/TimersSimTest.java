@@ -130,12 +130,12 @@ class TimersSimTest {
         .explainedBy(
             new Deadlines(0, List.of()),
             Deadlines::after,
-            (state, request) -> (long) state.pending().size())
+            (state, _) -> (long) state.pending().size())
         .advancingTime(Deadlines::at);
   }
 
   private static ServiceUnderTest<String, Long, Leases> service(Supplier<Leases> machine) {
-    return withoutQueries(machine).querying(random -> "count");
+    return withoutQueries(machine).querying(_ -> "count");
   }
 
   private static ServiceUnderTest<String, Long, Leases> withoutQueries(Supplier<Leases> machine) {
@@ -193,7 +193,7 @@ class TimersSimTest {
         operations = 5,
         faults = {})
     void longDelay(SimCluster cluster) {
-      cluster.run(withoutQueries(Leases::new).asking(random -> "5400000"));
+      cluster.run(withoutQueries(Leases::new).asking(_ -> "5400000"));
     }
 
     @SimTest(
@@ -225,7 +225,7 @@ class TimersSimTest {
       // With only a few calls, a seed can spend them all before the first election.
       RaftProperty.run(
           SHORT_RUN.withSeed(seed).withMaxOperations(300),
-          withoutQueries(Leases::new).asking(random -> delayMillis));
+          withoutQueries(Leases::new).asking(_ -> delayMillis));
     }
 
     @Property(tries = 3)
@@ -289,13 +289,12 @@ class TimersSimTest {
 
   @Test
   void brokenTimeTransitionAccusesTheTestAndNamesTheCommand() {
-    assertTransitionFails((Deadlines state, Long nanos) -> null, "returned null");
-    assertTransitionFails(
-        (String state, Long nanos) -> state, "threw java.lang.ClassCastException");
+    assertTransitionFails((Deadlines _, Long _) -> null, "returned null");
+    assertTransitionFails((String state, Long _) -> state, "threw java.lang.ClassCastException");
   }
 
   private static <S> void assertTransitionFails(BiFunction<S, Long, S> transition, String problem) {
-    var service = modelled(Leases::new).asking(random -> "250").advancingTime(transition);
+    var service = modelled(Leases::new).asking(_ -> "250").advancingTime(transition);
 
     SimulationFailure failure =
         new SimulatedRun(SHORT_RUN, RunObserver.NONE, service).run().failure();
@@ -322,7 +321,7 @@ class TimersSimTest {
         return state;
       }
     }
-    var service = service(Leases::new).advancingTime((Long state, Long nanos) -> state);
+    var service = service(Leases::new).advancingTime((Long state, Long _) -> state);
 
     assertThatIllegalArgumentException()
         .isThrownBy(() -> cluster.run(service))
@@ -393,7 +392,7 @@ class TimersSimTest {
 
   @Test
   void refusesATaskThatNeedsAThread() {
-    assertThatThrownBy(() -> service(Leases::new).whileLeader(LeaderTask.onThread("t", lead -> {})))
+    assertThatThrownBy(() -> service(Leases::new).whileLeader(LeaderTask.onThread("t", _ -> {})))
         .hasMessageContaining("cannot run a task from LeaderTask.onThread");
   }
 }

@@ -77,14 +77,14 @@ class TypedQueryModelTest {
     @Override
     public List<QueryType.Handler<?, ?>> queryHandlers() {
       return List.of(
-          TIMES.handledBy(this::times), LOW_BYTE.handledBy(any -> new byte[] {(byte) sum}));
+          TIMES.handledBy(this::times), LOW_BYTE.handledBy(_ -> new byte[] {(byte) sum}));
     }
 
     private long times(long factor) {
       if (bug == Bug.ALWAYS_THROWS || factor == 0) {
         throw new IllegalArgumentException("bad factor");
       }
-      return bug == Bug.WRONG_REPLY ? -1 : cache.computeIfAbsent(factor, any -> factor * sum);
+      return bug == Bug.WRONG_REPLY ? -1 : cache.computeIfAbsent(factor, _ -> factor * sum);
     }
 
     @Override
@@ -103,16 +103,15 @@ class TypedQueryModelTest {
   }
 
   private static ServiceUnderTest<Long, Long, Sum> withoutModel(Bug bug) {
-    return ServiceUnderTest.of(() -> new Sum(bug), Codec.int64(), Codec.int64())
-        .asking(random -> 5L);
+    return ServiceUnderTest.of(() -> new Sum(bug), Codec.int64(), Codec.int64()).asking(_ -> 5L);
   }
 
   private static ServiceUnderTest<Long, Long, Sum> withModel(Bug bug) {
-    return withoutModel(bug).explainedBy(0L, Long::sum, (sum, added) -> added);
+    return withoutModel(bug).explainedBy(0L, Long::sum, (_, added) -> added);
   }
 
   private static ServiceUnderTest<Long, Long, Sum> checked(Bug bug) {
-    return withModel(bug).reading(TIMES, random -> 2L, (Long sum, Long factor) -> sum * factor);
+    return withModel(bug).reading(TIMES, _ -> 2L, (Long sum, Long factor) -> sum * factor);
   }
 
   private static SimulationFailure failure(RunPlan plan, Application<?, ?> service) {
@@ -123,9 +122,9 @@ class TypedQueryModelTest {
   void correctServicePassesWithSomeRefusalsAndArrayReplies() {
     var service =
         withModel(Bug.NONE)
-            .reading(TIMES, random -> random.nextLong(2), (Long sum, Long factor) -> sum)
-            .reading(TIMES, random -> 3L, (Long sum, Long factor) -> 3 * sum)
-            .reading(LOW_BYTE, random -> 0L, (Long sum, Long any) -> new byte[] {sum.byteValue()});
+            .reading(TIMES, random -> random.nextLong(2), (Long sum, Long _) -> sum)
+            .reading(TIMES, _ -> 3L, (Long sum, Long _) -> 3 * sum)
+            .reading(LOW_BYTE, _ -> 0L, (Long sum, Long _) -> new byte[] {sum.byteValue()});
 
     assertThat(failure(RunPlan.of(1).withNodes(3).withLength(Duration.ofSeconds(5)), service))
         .isNull();
@@ -187,7 +186,7 @@ class TypedQueryModelTest {
 
   @Test
   void roundTripOmitsQueriesWithoutExpectedReplies() {
-    var service = withoutModel(Bug.SNAPSHOT_LACKS_SUM).reading(TIMES, random -> 2L);
+    var service = withoutModel(Bug.SNAPSHOT_LACKS_SUM).reading(TIMES, _ -> 2L);
 
     assertThat(failure(PLAN.withNodes(1), service)).isNull();
   }
@@ -201,7 +200,7 @@ class TypedQueryModelTest {
 
   @Test
   void wrongStateTypeFailsWithBothTypes() {
-    var service = withModel(Bug.NONE).reading(TIMES, random -> 2L, (String sum, Long factor) -> 0L);
+    var service = withModel(Bug.NONE).reading(TIMES, _ -> 2L, (String _, Long _) -> 0L);
 
     assertThat(failure(PLAN, service))
         .hasMessageContainingAll(
@@ -235,8 +234,7 @@ class TypedQueryModelTest {
         return state;
       }
     }
-    var service =
-        withoutModel(Bug.NONE).reading(TIMES, random -> 1L, (Long sum, Long factor) -> sum);
+    var service = withoutModel(Bug.NONE).reading(TIMES, _ -> 1L, (Long sum, Long _) -> sum);
 
     assertThatIllegalArgumentException()
         .isThrownBy(() -> failure(PLAN, service))
@@ -254,8 +252,8 @@ class TypedQueryModelTest {
     try {
       for (int run = 0; run < 2; run++) {
         SimulatedCluster.of(1).serve(checked(Bug.NONE));
-        SimulatedCluster.of(1).serve(withoutModel(Bug.NONE).reading(TIMES, random -> 1L));
-        SimulatedCluster.of(1).serve(withModel(Bug.NONE).reading(LOW_BYTE, random -> 1L));
+        SimulatedCluster.of(1).serve(withoutModel(Bug.NONE).reading(TIMES, _ -> 1L));
+        SimulatedCluster.of(1).serve(withModel(Bug.NONE).reading(LOW_BYTE, _ -> 1L));
       }
     } finally {
       System.setErr(original);

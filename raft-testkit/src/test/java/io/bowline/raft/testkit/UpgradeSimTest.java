@@ -189,14 +189,14 @@ class UpgradeSimTest {
 
   @Test
   void onlyOddSeedsWithTheOptionUpgradeAndIgnoreTheModel() {
-    var service = versionTwo().explainedBy(0L, (total, add) -> total, (total, add) -> -1L);
+    var service = versionTwo().explainedBy(0L, (total, _) -> total, (_, _) -> -1L);
     RunPlan plan = RunPlan.of(1).withNodes(3).withClients(1).withLength(Duration.ofSeconds(3));
     Function<RunPlan, RunReport> run =
         each -> new SimulatedRun(each, RunObserver.NONE, service).run();
 
     assertThatThrownBy(() -> run.apply(plan.withUpgrade(true)))
         .hasMessageContainingAll("upgradedFrom", "call asking");
-    versionOne.asking(random -> "+");
+    versionOne.asking(_ -> "+");
 
     assertThat(run.apply(plan.withUpgrade(true)).failure()).isNull();
     assertThat(run.apply(plan).failure()).hasMessageContaining("MODEL");
@@ -222,7 +222,7 @@ class UpgradeSimTest {
     }
 
     private static ServiceUnderTest<String, Long, StockV1> stock() {
-      return ServiceUnderTest.of(StockV1::new, COMMANDS_V1, Codec.int64()).asking(random -> "+");
+      return ServiceUnderTest.of(StockV1::new, COMMANDS_V1, Codec.int64()).asking(_ -> "+");
     }
   }
 

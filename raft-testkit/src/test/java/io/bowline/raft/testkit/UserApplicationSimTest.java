@@ -62,20 +62,20 @@ class UserApplicationSimTest {
   private static ServiceUnderTest<Long, Long, Bank> withoutInvariant(Supplier<Bank> bank) {
     return ServiceUnderTest.<Long, Long, Bank>of(bank, Codec.int64(), Codec.int64())
         .asking(random -> random.nextLong(1, 100))
-        .querying(random -> 0L)
+        .querying(_ -> 0L)
         .hashedBy(state -> Prng.mix(state.left) + state.right);
   }
 
   @Test
   void laterCallsKeepTheEarlierChecks() {
     AtomicInteger hashes = new AtomicInteger();
-    Consumer<Object> fails = any -> assertThat("state").isEmpty();
+    Consumer<Object> fails = _ -> assertThat("state").isEmpty();
 
     assertThat(
             List.of(
-                service(Bank::new).holding(fails).holding(any -> {}),
-                service(Bank::new).endingWith(fails).endingWith(any -> {}),
-                service(Bank::new).hashedBy(any -> hashes.incrementAndGet()).hashedBy(any -> 0)))
+                service(Bank::new).holding(fails).holding(_ -> {}),
+                service(Bank::new).endingWith(fails).endingWith(_ -> {}),
+                service(Bank::new).hashedBy(_ -> hashes.incrementAndGet()).hashedBy(_ -> 0)))
         .map(service -> run(service).failure())
         .map(failure -> failure == null ? "passed" : failure.check())
         .containsExactly("INVARIANT", "END", "STATE_MACHINE_EQUALITY");
@@ -85,10 +85,10 @@ class UserApplicationSimTest {
   void secondModelOrOlderVersionIsRefused() {
     var service =
         service(Bank::new)
-            .explainedBy(0L, Long::sum, (sum, any) -> sum)
+            .explainedBy(0L, Long::sum, (sum, _) -> sum)
             .upgradedFrom(service(Bank::new));
 
-    assertThatThrownBy(() -> service.explainedBy(0L, Long::sum, (sum, any) -> sum))
+    assertThatThrownBy(() -> service.explainedBy(0L, Long::sum, (sum, _) -> sum))
         .hasMessageContaining("explainedBy was called twice");
     assertThatThrownBy(() -> service.upgradedFrom(service(Bank::new)))
         .hasMessageContaining("upgradedFrom was called twice");
@@ -96,7 +96,7 @@ class UserApplicationSimTest {
 
   @Test
   void secondQueryGeneratorAddsToTheFirst() {
-    var service = service(Bank::new).querying(random -> -1L);
+    var service = service(Bank::new).querying(_ -> -1L);
     SplittableRandom random = new SplittableRandom(1);
 
     assertThat(Stream.generate(() -> service.query(random)).limit(20)).containsOnly(0L, -1L);
@@ -185,8 +185,8 @@ class UserApplicationSimTest {
         };
     var service =
         ServiceUnderTest.of(() -> refusing, Codec.int64(), Codec.int64())
-            .asking(random -> 1L)
-            .querying(random -> 0L);
+            .asking(_ -> 1L)
+            .querying(_ -> 0L);
     RunPlan plan = RunPlan.of(0xB4).withNodes(3).withClients(2).withSchedule(FaultSchedule.none());
 
     assertThat(new SimulatedRun(plan, RunObserver.NONE, service).run().failure())

@@ -169,10 +169,10 @@ final class CapacityWaitQueue {
     void awaitAdmission(long timeoutNanos) {
       try {
         waitEnded.get(timeoutNanos, TimeUnit.NANOSECONDS);
-      } catch (TimeoutException e) {
+      } catch (TimeoutException _) {
         refuseIfWaiting(
             "the call waited for capacity (maxInFlight, maxInFlightBytes) until its deadline");
-      } catch (InterruptedException e) {
+      } catch (InterruptedException _) {
         refuseIfWaiting("the caller was interrupted while it waited for capacity");
         Thread.currentThread().interrupt();
       } catch (ExecutionException never) {

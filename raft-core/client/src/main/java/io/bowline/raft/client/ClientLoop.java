@@ -186,7 +186,7 @@ final class ClientLoop {
       }
       try {
         runIteration();
-      } catch (Throwable again) {
+      } catch (Throwable _) {
         // The abort has failed too, usually because the heap is full, so allocate nothing here.
         // Lowering the count lets the next event run the loop, which then repeats the abort.
       }
@@ -200,7 +200,7 @@ final class ClientLoop {
       environment.executor().execute(() -> run(false));
       return true;
       // the executor is shut down or cannot start a thread
-    } catch (RuntimeException | Error refused) {
+    } catch (RuntimeException | Error _) {
       return false;
     }
   }

@@ -258,7 +258,7 @@ final class CompletionDispatcher {
     try {
       spareThreads.execute(task);
       return true;
-    } catch (RuntimeException | Error refused) { // the next check retries
+    } catch (RuntimeException | Error _) { // the next check retries
       return false;
     }
   }

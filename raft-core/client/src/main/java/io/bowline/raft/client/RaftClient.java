@@ -384,7 +384,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
         new WatchTracker.Watch(call, firstMode == null ? mode : firstMode, topic, waitUntil);
     loop.watch(watch);
     var _ =
-        call.future.whenComplete((outcome, cancellation) -> {
+        call.future.whenComplete((_, _) -> {
           if (!call.isCompleted()) { // the caller completed the future
             loop.cancel(watch);
           }

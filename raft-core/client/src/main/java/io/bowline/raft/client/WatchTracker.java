@@ -120,7 +120,7 @@ final class WatchTracker {
   void add(Watch watch) {
     watch.number = ++lastNumber;
     byDueTime.add(watch);
-    byTopic.computeIfAbsent(watch.topic, first -> new LinkedHashSet<>(2)).add(watch);
+    byTopic.computeIfAbsent(watch.topic, _ -> new LinkedHashSet<>(2)).add(watch);
     queued.add(watch);
     int limit = WatchProtocol.MAX_WATCHES_PER_CALLER;
     if (closeReason != null) {
@@ -219,7 +219,7 @@ final class WatchTracker {
     if (result instanceof Outcome.Committed<Payload> done
         && done.reply().equals(WatchProtocol.REGISTERED)) {
       watch.registeredOn = Objects.requireNonNull(link);
-      byConnection.computeIfAbsent(link, first -> new LinkedHashSet<>()).add(watch);
+      byConnection.computeIfAbsent(link, _ -> new LinkedHashSet<>()).add(watch);
       link.addWatches(1);
       watch.lastFailure = "the last read was not answered";
       watch.nextMode = ReadMode.atLeast(done);

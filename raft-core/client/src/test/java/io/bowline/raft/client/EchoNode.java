@@ -67,7 +67,7 @@ final class EchoNode implements ClientTransport {
       while (!stopped) {
         work.take().run();
       }
-    } catch (InterruptedException stop) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }
@@ -78,7 +78,7 @@ final class EchoNode implements ClientTransport {
     work.add(() -> stopped = true);
     try {
       thread.join();
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }

@@ -24,7 +24,7 @@ class RaftClientCallsTest extends RaftClientTestBase {
   void sendsSingleRequestImmediatelyButBatchesThoseSubmittedFromCallbacks() {
     ScriptedConnection connection = connected();
     for (String text : List.of("1", "2", "3")) {
-      outcomes.add(client.submit(text).thenCompose(done -> client.submit(text + "again")));
+      outcomes.add(client.submit(text).thenCompose(_ -> client.submit(text + "again")));
       assertThat(connection.lastBatch()).hasSize(1);
     }
     List<ClientRequest> asked = connection.received();
@@ -134,7 +134,7 @@ class RaftClientCallsTest extends RaftClientTestBase {
         builder()
             .replies(
                 Codec.of(
-                    text -> new byte[0],
+                    _ -> new byte[0],
                     bytes -> {
                       String text = Codec.utf8().decode(bytes);
                       if (text.equals("bad")) {
@@ -172,7 +172,7 @@ class RaftClientCallsTest extends RaftClientTestBase {
   void deliversOutcomeWhenCallbackExecutorRejects() {
     RaftClient<String, String> refusing =
         builder()
-            .callbackExecutor(task -> {
+            .callbackExecutor(_ -> {
               throw new java.util.concurrent.RejectedExecutionException("shut down");
             })
             .open();
@@ -188,9 +188,9 @@ class RaftClientCallsTest extends RaftClientTestBase {
   void blockingOnAFutureOfTheSameClientInsideACallbackThrows() {
     ScriptedConnection connection = connected();
     CompletableFuture<Outcome<String>> waits =
-        client.submit("1").thenApply(done -> client.submit("2").join());
+        client.submit("1").thenApply(_ -> client.submit("2").join());
     CompletableFuture<Outcome<String>> chained =
-        client.submit("3").thenApply(done -> client.query("4").thenApply(o -> o).join());
+        client.submit("3").thenApply(_ -> client.query("4").thenApply(o -> o).join());
     CompletableFuture<Outcome<String>> other = client.submit("5");
     List<ClientRequest> asked = connection.received();
 
@@ -227,7 +227,7 @@ class RaftClientCallsTest extends RaftClientTestBase {
     CompletableFuture<Outcome<String>> outcome =
         client
             .submit("x")
-            .thenApply(done -> {
+            .thenApply(_ -> {
               try {
                 return client.submitAndWait("y");
               } catch (InterruptedException e) {

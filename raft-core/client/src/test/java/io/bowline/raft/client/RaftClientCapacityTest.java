@@ -99,7 +99,7 @@ class RaftClientCapacityTest extends RaftClientTestBase {
     outcomes.add(waiting.query("a"));
     outcomes.add(waiting.query("b"));
     CompletableFuture<Outcome<String>> chained =
-        client.query("first").thenCompose(done -> waiting.query("c"));
+        client.query("first").thenCompose(_ -> waiting.query("c"));
 
     other.done(other.lastRequest(), 9, "");
     time.settle();

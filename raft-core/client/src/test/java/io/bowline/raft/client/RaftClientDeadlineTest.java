@@ -125,8 +125,7 @@ class RaftClientDeadlineTest {
   @Test
   void callsEndWhenTheExecutorIsDirectDropsTasksOrBlocks() {
     List<CompletableFuture<?>> calls = new ArrayList<>();
-    for (Executor executor :
-        List.<Executor>of(Runnable::run, task -> {}, task -> released.join())) {
+    for (Executor executor : List.<Executor>of(Runnable::run, _ -> {}, _ -> released.join())) {
       RaftClient<String, String> client = open(builder -> builder.callbackExecutor(executor));
       calls.add(submitAndBlock(client));
       calls.add(submitAndBlock(client));
@@ -166,7 +165,7 @@ class RaftClientDeadlineTest {
 
   @Test
   void outcomeOfAClosedClientIsDeliveredAlthoughItsExecutorDropsTasks() {
-    RaftClient<String, String> client = open(builder -> builder.callbackExecutor(task -> {}));
+    RaftClient<String, String> client = open(builder -> builder.callbackExecutor(_ -> {}));
     CompletableFuture<Outcome<String>> call = client.submit("x");
 
     client.close();

@@ -81,7 +81,7 @@ class RaftClientGatewayTest extends RaftClientTestBase {
   void listingAMemberDoesNotShortenTheSearchThroughALoadBalancer() {
     RaftClientBuilder<String, String> builder = builder().addresses(List.of("balancer", "n1"));
 
-    assertThat(query(builder, address -> redials < 12 ? "n2" : LEADER).hasReply()).isTrue();
+    assertThat(query(builder, _ -> redials < 12 ? "n2" : LEADER).hasReply()).isTrue();
     assertThat(time.elapsed()).isLessThan(ATTEMPT.multipliedBy(2));
   }
 

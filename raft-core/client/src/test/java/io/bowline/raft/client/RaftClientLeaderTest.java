@@ -277,7 +277,7 @@ class RaftClientLeaderTest extends RaftClientTestBase {
 
   private void rejectCredentialsFor(Duration span) {
     for (long millis = 0; millis < span.toMillis(); millis++) {
-      nodes.serve(dial -> dial.rejectCredentials("unknown token"), asked -> {});
+      nodes.serve(dial -> dial.rejectCredentials("unknown token"), _ -> {});
       time.advance(Duration.ofMillis(1));
     }
   }

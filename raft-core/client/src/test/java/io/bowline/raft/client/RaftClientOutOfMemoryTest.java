@@ -53,7 +53,7 @@ class RaftClientOutOfMemoryTest extends RaftClientTestBase {
 
   private static void whileLoggingFails(Runnable action) {
     GuardedLogger.Diversion previous =
-        GuardedLogger.divert((level, text) -> {
+        GuardedLogger.divert((_, _) -> {
           throw new OutOfMemoryError("injected");
         });
     try {

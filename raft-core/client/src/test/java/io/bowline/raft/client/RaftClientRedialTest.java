@@ -242,7 +242,7 @@ class RaftClientRedialTest extends RaftClientTestBase {
     outcomes.add(caller.query("x"));
     run(PROMPTLY);
     ScriptedConnection dial =
-        nodes.connections.stream().filter(one -> one.address.equals("a")).reduce((x, y) -> y).get();
+        nodes.connections.stream().filter(one -> one.address.equals("a")).reduce((_, y) -> y).get();
 
     assertServedWithin(ATTEMPT.dividedBy(4), caller.query("x", ReadMode.anyMember()));
 

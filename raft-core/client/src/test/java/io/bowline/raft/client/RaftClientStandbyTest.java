@@ -42,7 +42,7 @@ class RaftClientStandbyTest extends RaftClientTestBase {
   private ScriptedConnection connectionTo(String address) {
     return nodes.connections.stream()
         .filter(connection -> connection.address.equals(address))
-        .reduce((older, newer) -> newer)
+        .reduce((_, newer) -> newer)
         .orElseThrow();
   }
 

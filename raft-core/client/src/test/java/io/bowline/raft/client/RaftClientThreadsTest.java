@@ -93,7 +93,7 @@ class RaftClientThreadsTest {
       CompletableFuture<Boolean> blocked =
           client
               .submit("1")
-              .thenApply(outcome -> {
+              .thenApply(_ -> {
                 CompletableFuture<?> _ = client.submit("2").thenRun(released::countDown);
                 return isReleased(released);
               });
@@ -112,7 +112,7 @@ class RaftClientThreadsTest {
   private static boolean isReleased(CountDownLatch latch) {
     try {
       return latch.await(20, TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return false;
     }
@@ -123,7 +123,7 @@ class RaftClientThreadsTest {
     for (Throwable thrown : List.of(new RejectedExecutionException(), new OutOfMemoryError())) {
       EchoNode node = new EchoNode();
       Executor broken =
-          task -> {
+          _ -> {
             if (thrown instanceof Error error) {
               throw error;
             }
@@ -149,7 +149,7 @@ class RaftClientThreadsTest {
         AtomicInteger left = new AtomicInteger(60);
         Thread caller =
             new Thread(null, () -> submitNearStackLimit(client, left), "deep", 256 << 10);
-        caller.setUncaughtExceptionHandler((thread, overflow) -> {});
+        caller.setUncaughtExceptionHandler((_, _) -> {});
         caller.start();
         caller.join();
       }
@@ -182,7 +182,7 @@ class RaftClientThreadsTest {
     }
     client
         .submit("x")
-        .whenComplete((outcome, thrown) -> {
+        .whenComplete((outcome, _) -> {
           if (outcome instanceof Outcome.Committed<String>) {
             next(client, left, end);
           } else {

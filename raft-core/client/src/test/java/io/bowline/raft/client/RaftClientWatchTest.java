@@ -25,7 +25,7 @@ class RaftClientWatchTest extends RaftClientTestBase {
   private static final QueryType<String, String> PLAIN =
       QueryType.of("get", Codec.utf8(), Codec.utf8());
   private static final QueryType<String, String> GET =
-      PLAIN.waitingOn(key -> key, (key, value) -> !value.isEmpty());
+      PLAIN.waitingOn(key -> key, (_, value) -> !value.isEmpty());
   private static final Duration WAIT = Duration.ofMinutes(1);
 
   private final ScriptedConnection leader = connected();
@@ -255,7 +255,7 @@ class RaftClientWatchTest extends RaftClientTestBase {
 
   @Test
   void followStartsEveryWatchWithALinearizableRead() {
-    subscribe(client.follow(GET, "a", (key, value) -> key, WAIT));
+    subscribe(client.follow(GET, "a", (key, _) -> key, WAIT));
 
     answer(leader, "1");
 
@@ -265,7 +265,7 @@ class RaftClientWatchTest extends RaftClientTestBase {
 
   @Test
   void monotonicFollowReadsAtLeastItsPreviousReply() {
-    subscribe(client.followMonotonic(GET, "a", (key, value) -> key, WAIT));
+    subscribe(client.followMonotonic(GET, "a", (key, _) -> key, WAIT));
     assertThat(lastMode()).isEqualTo(ReadMode.linearizable());
 
     answer(leader, "1");
@@ -282,7 +282,7 @@ class RaftClientWatchTest extends RaftClientTestBase {
 
   @Test
   void monotonicFollowLooksForTheLeaderAfterItsNodeStopsServing() {
-    subscribe(client.followMonotonic(GET, "a", (key, value) -> key, WAIT));
+    subscribe(client.followMonotonic(GET, "a", (key, _) -> key, WAIT));
     answer(leader, "1");
 
     leader.reply(registered(leader.lastRequest()), WatchProtocol.NOTICE_FOR_ALL);
@@ -292,7 +292,7 @@ class RaftClientWatchTest extends RaftClientTestBase {
 
   @Test
   void monotonicFollowLooksForTheLeaderAfterTwoRepliesFromOneState() {
-    subscribe(client.followMonotonic(GET, "a", (key, value) -> key, WAIT));
+    subscribe(client.followMonotonic(GET, "a", (key, _) -> key, WAIT));
 
     answer(leader, "1");
     answer(leader, "1");
@@ -373,8 +373,7 @@ class RaftClientWatchTest extends RaftClientTestBase {
 
   @Test
   void longTopicIsTruncatedEvenWithinASurrogatePair() {
-    QueryType<String, String> type =
-        PLAIN.waitingOn(key -> "x" + key.repeat(200), (key, value) -> false);
+    QueryType<String, String> type = PLAIN.waitingOn(key -> "x" + key.repeat(200), (_, _) -> false);
     outcomes.add(client.await(type, "\uD83D\uDE00", WAIT));
     String topic = watchIn(leader.lastRequest()).topic();
 
@@ -388,7 +387,7 @@ class RaftClientWatchTest extends RaftClientTestBase {
   void invalidArgumentsNameTheRemedy() {
     assertThatThrownBy(() -> outcomes.add(client.await(PLAIN, "a", Duration.ofMinutes(6))))
         .hasMessageContainingAll("QueryType.waitingOn", "maxWait=PT6M");
-    assertThat(refusal(client.await(PLAIN.waitingOn(key -> null, (key, value) -> true), "a", WAIT)))
+    assertThat(refusal(client.await(PLAIN.waitingOn(_ -> null, (_, _) -> true), "a", WAIT)))
         .asString()
         .contains("the topic is null");
   }

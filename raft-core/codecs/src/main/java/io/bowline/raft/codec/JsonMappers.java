@@ -62,7 +62,7 @@ final class JsonMappers {
   static ObjectMapper forSnapshots(ObjectMapper mapper) {
     try {
       return forOwnOutput(forStableDecoding(mapper)).registerModule(computedPropertyOmitter());
-    } catch (IllegalStateException factoryCannotBeCopied) {
+    } catch (IllegalStateException _) {
       // Existing snapshots must still restore, and new ones are verified with any mapper.
       return mapper;
     }

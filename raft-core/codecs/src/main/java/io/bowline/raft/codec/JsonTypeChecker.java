@@ -297,7 +297,7 @@ final class JsonTypeChecker {
             mapper.readValue(mapper.writerFor(stored).writeValueAsString(value), stored))) {
           refuse(field, "would read %s back as another constant. Give each its own JSON", constant);
         }
-      } catch (IOException e) {
+      } catch (IOException _) {
         refuseUndecodable(
             field, type.getRawClass().getName() + " needs a @JsonCreator that reads its JSON");
       }

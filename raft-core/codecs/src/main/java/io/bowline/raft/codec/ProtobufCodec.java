@@ -90,7 +90,7 @@ public final class ProtobufCodec<T extends MessageLite> implements Codec<T> {
     return StateSnapshot.isolated(
         checker.checking(
             state::writeTo,
-            (written, reserve) ->
+            (written, _) ->
                 state.equals(read(written))
                     ? null
                     : "the protobuf snapshot would not restore the state. Remove extensions from the"

@@ -262,7 +262,7 @@ final class StateComparison {
     try {
       return mapper.getSerializerProviderInstance().findValueSerializer(type)
           instanceof BeanSerializerBase;
-    } catch (JsonMappingException notSerializable) {
+    } catch (JsonMappingException _) {
       return false;
     }
   }
@@ -276,7 +276,7 @@ final class StateComparison {
           try {
             // Ask through Jackson, because applications open their packages to its module.
             ClassUtil.checkAndFixAccess(field, true);
-          } catch (RuntimeException inaccessible) {
+          } catch (RuntimeException _) {
             return null;
           }
           fields.add(field);
@@ -339,7 +339,7 @@ final class StateComparison {
   private byte[] json(@Nullable Object value) {
     try {
       return mapper.writer(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS).writeValueAsBytes(value);
-    } catch (JsonProcessingException notSerializable) {
+    } catch (JsonProcessingException _) {
       return new byte[0];
     }
   }

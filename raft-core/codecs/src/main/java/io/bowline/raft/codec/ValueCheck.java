@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 @SuppressWarnings("ReferenceEquality") // NONE is recognized by its identity.
 interface ValueCheck {
-  ValueCheck NONE = value -> {};
+  ValueCheck NONE = _ -> {};
 
   void check(@Nullable Object value);
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 
 class SnapshotCheckerTest {
   private static final int MIB = 1 << 20;
-  private static final SnapshotChecker.Check EQUAL = (written, reserve) -> null;
+  private static final SnapshotChecker.Check EQUAL = (_, _) -> null;
   private static final JacksonCodec<List<Object>> UNTYPED =
       JacksonCodec.of(new TypeReference<>() {}, new ObjectMapper());
 
@@ -94,7 +94,7 @@ class SnapshotCheckerTest {
 
   @Test
   void largeSnapshotIsCheckedToo() {
-    StateSnapshot large = new SnapshotChecker().checking(zeros(17 * MIB), (in, heap) -> "differs");
+    StateSnapshot large = new SnapshotChecker().checking(zeros(17 * MIB), (_, _) -> "differs");
 
     assertThatThrownBy(() -> resultOf(large)).hasMessage("differs");
   }
@@ -104,7 +104,7 @@ class SnapshotCheckerTest {
     SnapshotChecker checker = new SnapshotChecker();
     AtomicInteger attempts = new AtomicInteger();
     SnapshotChecker.Check exhausting =
-        (written, reserve) -> {
+        (_, _) -> {
           attempts.incrementAndGet();
           throw new OutOfMemoryError();
         };
@@ -123,7 +123,7 @@ class SnapshotCheckerTest {
           new SnapshotChecker()
               .checking(
                   zeros(1),
-                  (in, heap) -> {
+                  (_, _) -> {
                     throw new OutOfMemoryError();
                   })
               .writeTo(out);

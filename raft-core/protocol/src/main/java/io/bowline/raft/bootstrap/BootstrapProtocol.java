@@ -144,7 +144,7 @@ public class BootstrapProtocol {
    * for the first time or for a retry.
    */
   public List<BootstrapEffect> linkOpened(GroupLink link) {
-    PeerBootstrapState peer = peers.computeIfAbsent(link.peer(), id -> new PeerBootstrapState());
+    PeerBootstrapState peer = peers.computeIfAbsent(link.peer(), _ -> new PeerBootstrapState());
     peer.link = link;
     List<BootstrapEffect> effects = new ArrayList<>();
     if (isComplete()) {

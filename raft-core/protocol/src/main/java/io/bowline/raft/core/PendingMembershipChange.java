@@ -206,8 +206,7 @@ final class PendingMembershipChange {
 
   private CatchUp catchUp(FollowerProgress learner) {
     long bytes =
-        learner.sentBytes()
-            - sentBefore.computeIfAbsent(learner.peer(), peer -> learner.sentBytes());
+        learner.sentBytes() - sentBefore.computeIfAbsent(learner.peer(), _ -> learner.sentBytes());
     long rate = (long) (bytes * 1e9 / Math.max(1, state.now() - beganAt));
     long lag = state.log.lastIndex() - learner.caughtUpIndex();
     return new CatchUp(learner.peer().id(), bytes, learner.matchIndex(), lag, rate);

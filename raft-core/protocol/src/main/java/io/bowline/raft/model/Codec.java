@@ -155,7 +155,7 @@ public interface Codec<T> {
    */
   static Codec<Optional<Void>> none() {
     return of(
-        value -> new byte[0],
+        _ -> new byte[0],
         bytes -> {
           if (bytes.hasRemaining()) {
             throw new IllegalArgumentException(

@@ -30,7 +30,7 @@ import java.util.function.Function;
  * @param <A> the reply type
  */
 public final class CommandType<Q, A> {
-  private static final Codec<Boolean> EMPTY = Codec.of(any -> new byte[0], bytes -> true);
+  private static final Codec<Boolean> EMPTY = Codec.of(_ -> new byte[0], _ -> true);
 
   /** No application can declare the empty name. */
   static final CommandType<Boolean, Boolean> TICK = create("", EMPTY, EMPTY);

@@ -57,7 +57,7 @@ record StorageCodec<T>(Codec<T> codec, List<UnaryOperator<Codec<T>>> variants) i
     try {
       Codec<T> variant = variantOf.apply(codec);
       return variant == null || variant == codec ? null : variant.decode(bytes);
-    } catch (RuntimeException alsoRefused) {
+    } catch (RuntimeException _) {
       return null;
     }
   }

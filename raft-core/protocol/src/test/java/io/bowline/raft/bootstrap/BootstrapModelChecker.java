@@ -256,7 +256,7 @@ final class BootstrapModelChecker {
       key.append((char) each);
     }
     Decision decision =
-        decisions.computeIfAbsent(key.toString(), k -> runProtocol(at, world, a, choice));
+        decisions.computeIfAbsent(key.toString(), _ -> runProtocol(at, world, a, choice));
     boolean isNew = decision.isExcluded && !world.isExcluded[a];
     if (decision.next < 0 && !isNew) {
       return false;

@@ -33,7 +33,7 @@ final class BootstrapStateEncoder {
     }
     return numbers.computeIfAbsent(
         key,
-        k -> {
+        _ -> {
           records.add(incarnations.clone());
           memberships.add(BootstrapFixtures.record(incarnations));
           return records.size() - 1;

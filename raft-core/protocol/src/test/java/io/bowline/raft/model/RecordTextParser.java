@@ -166,7 +166,7 @@ final class RecordTextParser {
         };
     try {
       return Math.multiplyExact(Long.parseLong(token.substring(0, digits)), unit);
-    } catch (NumberFormatException e) {
+    } catch (NumberFormatException _) {
       throw syntaxError("'" + token + "' is not a number");
     }
   }

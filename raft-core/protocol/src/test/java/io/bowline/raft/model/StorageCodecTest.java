@@ -52,7 +52,7 @@ class StorageCodecTest {
   @SuppressWarnings("unchecked") // The handler passes only strings.
   private static Codec<String> proxyThatForwardsOtherMethods() {
     InvocationHandler handler =
-        (proxy, method, arguments) ->
+        (_, method, arguments) ->
             switch (method.getName()) {
               case "encode" -> VERSIONED.encode((String) arguments[0]);
               case "decode" -> VERSIONED.decode((ByteBuffer) arguments[0]);

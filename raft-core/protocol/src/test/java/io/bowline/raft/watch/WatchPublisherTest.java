@@ -22,7 +22,7 @@ class WatchPublisherTest {
   private static final QueryType<Long, Long> PLAIN =
       QueryType.of("latest", Codec.int64(), Codec.int64());
   private static final QueryType<Long, Long> EVEN =
-      PLAIN.waitingOn(since -> "", (since, reply) -> reply % 2 == 0);
+      PLAIN.waitingOn(_ -> "", (_, reply) -> reply % 2 == 0);
 
   private final List<Long> requests = new ArrayList<>();
   private final List<Object> signals = new ArrayList<>();
@@ -46,7 +46,7 @@ class WatchPublisherTest {
   private void follow(
       BiFunction<Long, Long, Long> next, Function<Long, CompletableFuture<Outcome<Long>>> await) {
     new WatchPublisher<>(
-            EVEN, 0L, next, Duration.ofSeconds(1), (request, mode) -> await.apply(request))
+            EVEN, 0L, next, Duration.ofSeconds(1), (request, _) -> await.apply(request))
         .subscribe(
             new Flow.Subscriber<>() {
               @Override
@@ -73,7 +73,7 @@ class WatchPublisherTest {
 
   @Test
   void replyThatIsNotReadyAdvancesTheRequestAndUsesNoDemand() {
-    follow((request, reply) -> reply);
+    follow((_, reply) -> reply);
     assertThat(requests).isEmpty();
 
     subscription.request(1);
@@ -88,7 +88,7 @@ class WatchPublisherTest {
 
   @Test
   void timeoutRepeatsTheRequestAndAFinalRefusalFailsTheSubscription() {
-    follow((request, reply) -> reply);
+    follow((_, reply) -> reply);
     subscription.request(5);
 
     pending.complete(new Outcome.NotCommitted<>(new Refusal.TimedOut("no leader"), null));
@@ -101,7 +101,7 @@ class WatchPublisherTest {
 
   @Test
   void cancellingEndsThePendingWatchWithoutASignal() {
-    follow((request, reply) -> reply);
+    follow((_, reply) -> reply);
     subscription.request(1);
 
     subscription.cancel();
@@ -112,7 +112,7 @@ class WatchPublisherTest {
 
   @Test
   void invalidDemandFailsTheSubscriptionAndEndsThePendingWatch() {
-    follow((request, reply) -> reply);
+    follow((_, reply) -> reply);
     subscription.request(1);
 
     subscription.request(0);
@@ -134,7 +134,7 @@ class WatchPublisherTest {
   @Test
   void immediateRepliesDoNotRecurseAndANullRequestCompletes() {
     follow(
-        (request, reply) -> reply == 40_000 ? null : reply,
+        (_, reply) -> reply == 40_000 ? null : reply,
         request -> CompletableFuture.completedFuture(reply(request + 2)));
 
     subscription.request(Long.MAX_VALUE);
@@ -145,7 +145,7 @@ class WatchPublisherTest {
   @Test
   void invalidArgumentsAreNamed() {
     assertThatThrownBy(
-            () -> new WatchPublisher<>(PLAIN, 0L, (q, a) -> a, Duration.ZERO, (q, mode) -> null))
+            () -> new WatchPublisher<>(PLAIN, 0L, (_, a) -> a, Duration.ZERO, (_, _) -> null))
         .hasMessageContainingAll("QueryType.waitingOn", "refresh=PT0S");
   }
 }

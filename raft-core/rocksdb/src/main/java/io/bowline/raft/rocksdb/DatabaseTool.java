@@ -113,7 +113,7 @@ final class DatabaseTool {
     Path directory = Path.of(args[0]);
     try (var state =
         RocksStateMachine.<Object, Object>open(
-            requireDatabase(directory), (command, tx) -> command)) {
+            requireDatabase(directory), (command, _) -> command)) {
       EntryId last = DurableState.lastApplied(state);
       out.println("The database has applied index " + last.index() + ", term " + last.term() + ".");
       if (args.length > 1) {

@@ -64,7 +64,7 @@ final class DisasterTool implements ToolProvider, DatabaseProgram.Opener {
     return new Applier.Captured() {
       @Override
       public void writeTo(OutputStream out) throws IOException {
-        SnapshotFormat.write(rows, out, row -> {});
+        SnapshotFormat.write(rows, out, _ -> {});
       }
 
       @Override

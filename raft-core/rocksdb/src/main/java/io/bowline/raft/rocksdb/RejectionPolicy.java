@@ -214,7 +214,7 @@ final class RejectionPolicy {
 
   long throttle(String handler, RocksTransaction tx) {
     return throttlesByHandler
-        .computeIfAbsent(handler, first -> new LogThrottle(WARNING_INTERVAL_NANOS))
+        .computeIfAbsent(handler, _ -> new LogThrottle(WARNING_INTERVAL_NANOS))
         .acquire(tx.timeNanos());
   }
 

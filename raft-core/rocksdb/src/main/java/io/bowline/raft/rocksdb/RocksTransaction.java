@@ -93,7 +93,7 @@ public final class RocksTransaction extends RocksView {
   }
 
   TimerGaps timerGaps(String table) {
-    return timerGaps.computeIfAbsent(table, first -> new TimerGaps());
+    return timerGaps.computeIfAbsent(table, _ -> new TimerGaps());
   }
 
   /** Returns the names of the timer tables that recent commands have changed. */
@@ -124,7 +124,7 @@ public final class RocksTransaction extends RocksView {
   /** Deletes the key and returns its value, if present. {@link #delete} saves the read. */
   public <K, V> Optional<V> remove(Table<K, V> table, K key) {
     Optional<V> stored = get(table, key);
-    stored.ifPresent(any -> delete(table, key));
+    stored.ifPresent(_ -> delete(table, key));
     return stored;
   }
 
@@ -222,7 +222,7 @@ public final class RocksTransaction extends RocksView {
   public void rollback() {
     requireUsable();
     signals.clear();
-    overwritten.forEach((key, previous) -> changes.compute(key, (same, written) -> previous));
+    overwritten.forEach((key, previous) -> changes.compute(key, (_, _) -> previous));
     overwritten.clear();
     writtenBytes = 0;
     hasSetDueTimer = false;

@@ -262,7 +262,7 @@ final class TableChecker {
   /** Returns a check for the rows of one scan, which records the first bad row of each table. */
   Consumer<Map.Entry<byte[], byte[]>> newScanCheck() {
     if (!declared.isComplete()) {
-      return row -> {};
+      return _ -> {};
     }
     Map<TableId, Table<?, ?>> readable = new HashMap<>(declared.active());
     return row -> {

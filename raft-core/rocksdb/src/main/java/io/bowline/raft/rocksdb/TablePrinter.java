@@ -60,7 +60,7 @@ final class TablePrinter {
         selected == null ? new byte[0] : selected.getBytes(UTF_8),
         (records, rows) -> {
           // lastApplied refuses an incomplete restore, and needs only the records.
-          var state = RocksStateMachine.<Object, Object>inMemory((command, tx) -> command);
+          var state = RocksStateMachine.<Object, Object>inMemory((command, _) -> command);
           state.store(records);
           print(DurableState.lastApplied(state), rows);
         });

@@ -174,7 +174,7 @@ class DatabaseToolTest {
   @Test
   void failedBackupLeavesNoFile() throws Exception {
     SnapshotPace failing =
-        bytes -> {
+        _ -> {
           throw new IOException("No space left on device");
         };
 
@@ -263,7 +263,7 @@ class DatabaseToolTest {
 
     withNode(
         "old",
-        node -> {
+        _ -> {
           Process tool = command.start();
           assertThat(tool.getErrorStream()).asString(UTF_8).contains("is in use");
           assertThat(tool.waitFor()).isEqualTo(1);
@@ -343,7 +343,7 @@ class DatabaseToolTest {
         Proxy.newProxyInstance(
             Transport.class.getClassLoader(),
             new Class<?>[] {Transport.class},
-            (self, method, args) ->
+            (_, method, _) ->
                 method.getName().equals("address")
                     ? SELF.address()
                     : method.getReturnType() == boolean.class ? Boolean.FALSE : null);

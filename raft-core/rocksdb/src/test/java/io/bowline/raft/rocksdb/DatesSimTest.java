@@ -62,11 +62,11 @@ class DatesSimTest {
                             model.now() + random.nextLong(Duration.ofDays(30).toMillis()))))
             .explainedBy(Model.EMPTY, Model::after, Model::reply)
             .advancingDate(Model::on)
-            .reading(ESTIMATE, _ -> true, (Model model, Boolean any) -> model.now())
+            .reading(ESTIMATE, _ -> true, (Model model, Boolean _) -> model.now())
             .reading(
                 FIRED,
                 _ -> true,
-                (Model model, Boolean any) ->
+                (Model model, Boolean _) ->
                     model.fired().stream().map(String::valueOf).collect(joining(" "))));
   }
 

@@ -20,7 +20,7 @@ class DeclaredReleaseSimTest {
       CommandType.of("echo", Codec.utf8(), Codec.utf8());
   private static final Table<String, String> BANS = Table.of("bans", KeyCodec.utf8(), Codec.utf8());
   private static final RocksService ECHOING =
-      RocksService.withoutSafeguards().command(ECHO, (text, tx) -> text);
+      RocksService.withoutSafeguards().command(ECHO, (text, _) -> text);
   private static final RocksService FIRST = ECHOING.tables(BANS);
 
   @SimTest(upgrade = true, seeds = 1, nodes = 1, clients = 1, seconds = 1)
@@ -46,7 +46,7 @@ class DeclaredReleaseSimTest {
       faults = {})
   void earlierCodecThatRefusesOldClientsFails(SimCluster cluster) {
     RocksService wrong =
-        RocksService.withoutSafeguards().command(ECHO.before(2, Codec.int64()), (text, tx) -> text);
+        RocksService.withoutSafeguards().command(ECHO.before(2, Codec.int64()), (text, _) -> text);
 
     assertThatThrownBy(() -> cluster.run(release(ECHOING, wrong)))
         .hasMessageContainingAll("VERSIONS_AGREE", "cannot decode 'echo hi'");
@@ -76,7 +76,7 @@ class DeclaredReleaseSimTest {
 
   @Test
   void tableAndTimerTableMustEachBeKeptOrRetired() {
-    RocksService older = FIRST.timers(TimerTable.of("bans", KeyCodec.utf8()), (key, tx) -> {});
+    RocksService older = FIRST.timers(TimerTable.of("bans", KeyCodec.utf8()), (_, _) -> {});
     RocksService renamed = ECHOING.tables(Table.of("banned", KeyCodec.utf8(), Codec.utf8()));
 
     assertRefused(older, renamed.retiredTimerTables("bans"), "  table 'bans' is gone");
@@ -95,7 +95,7 @@ class DeclaredReleaseSimTest {
   void commandMayBeRemovedOnlyIfTheOldestLevelRises() {
     RocksService newer = FIRST.applicationLevel(2);
     RocksService older =
-        newer.command(CommandType.of("ban", Codec.utf8(), Codec.utf8()), (text, tx) -> text);
+        newer.command(CommandType.of("ban", Codec.utf8(), Codec.utf8()), (text, _) -> text);
 
     assertRefused(older, newer, "command 'ban' is gone");
     assertAccepted(older, newer.oldestApplicationLevel(2));
@@ -118,6 +118,6 @@ class DeclaredReleaseSimTest {
   }
 
   private static ServiceUnderTest<Command, Reply, ?> simulated(RocksService service) {
-    return ServiceUnderTest.of(service::inMemory).asking(random -> ECHO.command("hi"));
+    return ServiceUnderTest.of(service::inMemory).asking(_ -> ECHO.command("hi"));
   }
 }

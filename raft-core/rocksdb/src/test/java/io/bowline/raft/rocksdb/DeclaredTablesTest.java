@@ -34,7 +34,7 @@ class DeclaredTablesTest {
 
   @TempDir Path directory;
 
-  private Consumer<RocksTransaction> script = tx -> {};
+  private Consumer<RocksTransaction> script = _ -> {};
   private final RocksService service =
       RocksService.withoutSafeguards()
           .command(
@@ -54,7 +54,7 @@ class DeclaredTablesTest {
         .hasMessageContaining("already has a table 'blocked'");
     assertThatThrownBy(() -> service.tables(BLOCKED).retiredTables("blocked"))
         .hasMessageContaining("already has a table 'blocked'");
-    assertThatThrownBy(() -> service.retiredTimerTables("holds").timers(HOLDS, (key, tx) -> {}))
+    assertThatThrownBy(() -> service.retiredTimerTables("holds").timers(HOLDS, (_, _) -> {}))
         .hasMessageContaining("already has a timer table 'holds'");
 
     assertThat(
@@ -90,7 +90,7 @@ class DeclaredTablesTest {
   void serviceWithoutDeclaredTablesIsNotChecked() throws Exception {
     store(tx -> tx.put(BLOCKED, "ada", ""));
 
-    assertThat(refusalOf(service.timers(HOLDS, (key, tx) -> {}))).isEmpty();
+    assertThat(refusalOf(service.timers(HOLDS, (_, _) -> {}))).isEmpty();
   }
 
   @Test
@@ -103,7 +103,7 @@ class DeclaredTablesTest {
         .contains("pending timer in timer table 'holds'", "Run the previous version")
         .doesNotContain("does not declare");
     assertThat(refusalOf(version.timerTables(HOLDS))).isEmpty();
-    assertThat(refusalOf(version.timers(HOLDS, (key, tx) -> {}))).isEmpty();
+    assertThat(refusalOf(version.timers(HOLDS, (_, _) -> {}))).isEmpty();
 
     store(tx -> HOLDS.remove(tx, "seat"));
     assertThat(refusalOf(version)).isEmpty();

@@ -86,7 +86,7 @@ class DirectCallerTest {
               }
               return 6 / seconds;
             })
-        .timers(PULSE, (key, tx) -> Scripts.throwUndeclared(thrown))
+        .timers(PULSE, (_, _) -> Scripts.throwUndeclared(thrown))
         .inMemory();
   }
 

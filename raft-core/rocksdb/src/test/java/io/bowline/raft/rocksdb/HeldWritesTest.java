@@ -56,8 +56,8 @@ class HeldWritesTest {
                 TIMERS.schedule(tx, millis, Duration.ofMillis(millis));
                 return millis;
               })
-          .lookup(LOOKUP, (view, any) -> view.scan(ROWS).count())
-          .scan(SCAN, (view, any) -> view.scan(ROWS).count());
+          .lookup(LOOKUP, (view, _) -> view.scan(ROWS).count())
+          .scan(SCAN, (view, _) -> view.scan(ROWS).count());
 
   private static Script put(long key, int bytes) {
     return tx -> tx.put(ROWS, key, new byte[bytes]);
@@ -109,7 +109,7 @@ class HeldWritesTest {
 
     Scripts.applyAt(counting, 1, put(1, 1));
 
-    assertThat(counting.query(tx -> {})).isTrue();
+    assertThat(counting.query(_ -> {})).isTrue();
   }
 
   @Test
@@ -216,7 +216,7 @@ class HeldWritesTest {
             Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {Engine.class},
-                (proxy, method, arguments) -> {
+                (_, method, arguments) -> {
                   if (method.getName().equals("openView") && !beforeView.isEmpty()) {
                     beforeView.remove().call();
                   }

@@ -48,7 +48,7 @@ class HoldingEquivalenceTest {
 
         @Override
         public Script tick() {
-          return tx -> {};
+          return _ -> {};
         }
       };
 

@@ -59,7 +59,7 @@ class LimitEquivalenceTest {
 
   private void compareRandomSplits(long seed, int count) throws Exception {
     Random random = new Random(seed);
-    Result expected = new Replica(seed, null).apply(count, index -> true, () -> false);
+    Result expected = new Replica(seed, null).apply(count, _ -> true, () -> false);
     assertThat(expected.replies().stream().map(reply -> reply.rejection().orElse("succeeded")))
         .as("seed %d reaches both limits", seed)
         .contains("succeeded")
@@ -71,8 +71,7 @@ class LimitEquivalenceTest {
       for (Path path : new Path[] {null, directory.resolve(seed + "-" + meanBatch)}) {
         Result actual =
             new Replica(seed, path)
-                .apply(
-                    count, index -> random.nextInt(meanBatch) == 0, () -> random.nextInt(40) == 0);
+                .apply(count, _ -> random.nextInt(meanBatch) == 0, () -> random.nextInt(40) == 0);
         assertThat(actual)
             .as("seed %d, batches of about %d, database %s", seed, meanBatch, path)
             .isEqualTo(expected);
@@ -83,7 +82,7 @@ class LimitEquivalenceTest {
   /** Tries every split of the last commands, after some that fill the tables. */
   private void compareAllSplits(long seed, int last) throws Exception {
     int first = 30;
-    Result expected = new Replica(seed, null).apply(first + last, index -> true, () -> false);
+    Result expected = new Replica(seed, null).apply(first + last, _ -> true, () -> false);
     for (int split = 0; split < 1 << last; split++) {
       int ends = split;
       IntPredicate startsBatch = index -> index >= first && (ends >> (index - first) & 1) == 1;

@@ -67,18 +67,18 @@ class QueryHeapGuardTest {
     public static void main(String[] args) throws Exception {
       Child application = new Child();
       var state = RocksStateMachine.inMemory(application);
-      Scripts.apply(state, tx -> {});
+      Scripts.apply(state, _ -> {});
       System.gc();
       Runtime jvm = Runtime.getRuntime();
       long usable =
           jvm.maxMemory() / 8 * Integer.parseInt(args[0]) - (jvm.totalMemory() - jvm.freeMemory());
       try {
-        state.query(tx -> {});
+        state.query(_ -> {});
       } catch (OutOfMemoryError e) {
         System.out.println("unpaged: " + e.getMessage());
       }
       application.rowsToList = usable / (ROW_BYTES + 32);
-      System.out.println("large: " + state.query(tx -> {}));
+      System.out.println("large: " + state.query(_ -> {}));
     }
   }
 }

@@ -50,7 +50,7 @@ class RejectionTest {
   private final List<Consumer<RocksTransaction>> scripts = new ArrayList<>();
   private final List<String> signals = new ArrayList<>();
   private int level = 1;
-  private Consumer<RocksTransaction> afterTimer = tx -> {};
+  private Consumer<RocksTransaction> afterTimer = _ -> {};
 
   private final RocksService service =
       RocksService.withoutSafeguards()
@@ -207,8 +207,8 @@ class RejectionTest {
   static Stream<Consumer<RocksTransaction>> undecodableReads() {
     return Stream.of(
         tx -> tx.get(MISREAD, "a"),
-        tx -> tx.scan(MISREAD).forEach(entry -> {}),
-        tx -> tx.keys(MISKEYED.range()).forEach(key -> {}));
+        tx -> tx.scan(MISREAD).forEach(_ -> {}),
+        tx -> tx.keys(MISKEYED.range()).forEach(_ -> {}));
   }
 
   @ParameterizedTest(name = "{index}")
@@ -247,8 +247,8 @@ class RejectionTest {
     assertThat(notes(machine)).isEmpty();
     assertThat(((TimedStateMachine<?, ?>) machine).nextDeadline()).hasValue(7 + MINUTE);
 
-    afterTimer = tx -> {};
-    run(machine, 7 + MINUTE, tx -> {});
+    afterTimer = _ -> {};
+    run(machine, 7 + MINUTE, _ -> {});
     assertThat(notes(machine)).containsExactly(Map.entry("fired", "hold"));
   }
 
@@ -259,7 +259,7 @@ class RejectionTest {
     afterTimer = throwing(new Rejection("not yet"));
 
     for (long time : List.of(7L, 7 + MINUTE)) {
-      assertThat(Scripts.logOf(() -> run(machine, time, tx -> {})))
+      assertThat(Scripts.logOf(() -> run(machine, time, _ -> {})))
           .singleElement()
           .asString()
           .contains("WARN", "a timer of timer table 'expiry'", "not yet");
@@ -273,7 +273,7 @@ class RejectionTest {
     run(machine, 0, tx -> TIMERS.put(tx, "x\n", 5), tx -> TIMERS.put(tx, "y", 5));
     afterTimer = throwing(new ArithmeticException());
 
-    assertThat(Scripts.logOf(() -> run(machine, 7, tx -> {})))
+    assertThat(Scripts.logOf(() -> run(machine, 7, _ -> {})))
         .singleElement()
         .asString()
         .contains("a timer of timer table 'expiry'", "ArithmeticException")
@@ -300,7 +300,7 @@ class RejectionTest {
     var machine =
         service
             .rejectingExceptions()
-            .timers(timers, (key, tx) -> throwing(new ArithmeticException()).accept(tx))
+            .timers(timers, (_, tx) -> throwing(new ArithmeticException()).accept(tx))
             .inMemory();
     scripts.add(tx -> timers.put(tx, new Unprintable(1, 2), 5));
     machine.call(RUN, 0L);
@@ -381,7 +381,7 @@ class RejectionTest {
         .singleElement()
         .asString()
         .contains("timer table 'expiry'", "maxWriteBytes=2000");
-    run(machine, 7 + MINUTE, tx -> {});
+    run(machine, 7 + MINUTE, _ -> {});
 
     assertThat(notes(machine)).extracting(Map.Entry::getKey).containsExactly("a");
     assertThat(machine.databaseMetrics()).containsEntry("handler.exceptions", 2L);
@@ -393,17 +393,16 @@ class RejectionTest {
     run(machine, 0, tx -> TIMERS.put(tx, "x", 5), tx -> TIMERS.put(tx, "y", 5));
     afterTimer = writing("t", 1_800);
 
-    run(machine, 7, tx -> {});
+    run(machine, 7, _ -> {});
     assertThat(notes(machine)).contains(Map.entry("fired", "x"));
-    run(machine, 7, tx -> {});
+    run(machine, 7, _ -> {});
     assertThat(notes(machine)).contains(Map.entry("fired", "xy"));
   }
 
   @Test
   void writesNearTheSizeOfTheHeapAreLoggedWithoutALimit() throws Exception {
     byte[] shared = new byte[1 << 20];
-    Table<Long, String> large =
-        Table.of("large", KeyCodec.int64(), Codec.of(any -> shared, any -> ""));
+    Table<Long, String> large = Table.of("large", KeyCodec.int64(), Codec.of(_ -> shared, _ -> ""));
     Consumer<RocksTransaction> script =
         tx -> {
           LongStream.range(0, Runtime.getRuntime().maxMemory() / shared.length / 2)
@@ -437,7 +436,7 @@ class RejectionTest {
             .allowingHandlerExceptions()
             .recoveredBy(RocksStateMachine::afterCrash)
             .hashedBy(RocksStateMachine::stateHash)
-            .asking((random, serial) -> RUN.command(serial))
+            .asking((_, serial) -> RUN.command(serial))
             .explainedBy(
                 0L,
                 (count, command) -> command.request(RUN) % 10 == 0 ? count : count + 1,
@@ -459,8 +458,8 @@ class RejectionTest {
         ServiceUnderTest.of(counter::inMemory)
             .recoveredBy(RocksStateMachine::afterCrash)
             .hashedBy(RocksStateMachine::stateHash)
-            .asking((random, serial) -> RUN.command(serial))
-            .explainedBy(0L, (count, command) -> count + 1, (count, command) -> RUN.reply(count)));
+            .asking((_, serial) -> RUN.command(serial))
+            .explainedBy(0L, (count, _) -> count + 1, (count, _) -> RUN.reply(count)));
   }
 
   @Test
@@ -491,7 +490,7 @@ class RejectionTest {
   }
 
   private static Consumer<RocksTransaction> throwing(Exception thrown) {
-    return tx -> Scripts.throwUndeclared(thrown);
+    return _ -> Scripts.throwUndeclared(thrown);
   }
 
   private static List<Map.Entry<String, String>> notes(RocksStateMachine<?, ?> machine) {

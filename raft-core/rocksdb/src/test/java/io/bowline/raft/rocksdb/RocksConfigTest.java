@@ -116,7 +116,7 @@ class RocksConfigTest {
   private static String target(Path link) {
     try {
       return Files.readSymbolicLink(link).toString();
-    } catch (IOException e) {
+    } catch (IOException _) {
       return ""; // closed meanwhile
     }
   }

@@ -74,7 +74,7 @@ class RocksServiceTest {
         });
     assertThat(((TimedStateMachine<?, ?>) machine).nextDeadline()).hasValue(10);
 
-    assertThat(run(machine, 20, tx -> {})).isEqualTo("b1 a2 b3 ");
+    assertThat(run(machine, 20, _ -> {})).isEqualTo("b1 a2 b3 ");
     assertThat(((TimedStateMachine<?, ?>) machine).nextDeadline()).hasValue(21);
   }
 
@@ -91,7 +91,7 @@ class RocksServiceTest {
             .inMemory();
     run(machine, 0, tx -> List.of(1L, 2L, 3L).forEach(key -> A.put(tx, key, 5)));
 
-    assertThat(run(machine, 5, tx -> {})).isEqualTo("a1 a3 ");
+    assertThat(run(machine, 5, _ -> {})).isEqualTo("a1 a3 ");
   }
 
   @Test
@@ -107,8 +107,8 @@ class RocksServiceTest {
             .inMemory();
     run(machine, 0, tx -> A.put(tx, 1L, 0));
 
-    assertThat(run(machine, 0, tx -> {})).isEqualTo("1000");
-    assertThat(run(machine, 0, tx -> {})).isEqualTo("2000");
+    assertThat(run(machine, 0, _ -> {})).isEqualTo("1000");
+    assertThat(run(machine, 0, _ -> {})).isEqualTo("2000");
   }
 
   @Test
@@ -178,7 +178,7 @@ class RocksServiceTest {
         service.inMemory(),
         0,
         tx -> {
-          LongStream.range(0, 10_000).forEach(any -> tx.signal("same"));
+          LongStream.range(0, 10_000).forEach(_ -> tx.signal("same"));
           assertThat(signals).isEmpty();
           LongStream.range(0, 10_000).forEach(key -> tx.signal("key" + key));
           assertThat(signals.size()).isGreaterThan(5_000);
@@ -227,7 +227,7 @@ class RocksServiceTest {
 
   @Test
   void warnsOnceAboutATimerTableWithoutAHandler() throws Exception {
-    var machine = service.timers(A, (key, tx) -> {}).inMemory();
+    var machine = service.timers(A, (_, _) -> {}).inMemory();
 
     List<String> log =
         Scripts.logOf(() -> {
@@ -264,18 +264,18 @@ class RocksServiceTest {
 
   @Test
   void refusesDuplicateNames() {
-    assertThatThrownBy(() -> service.command(RUN.since(2), (number, tx) -> ""))
+    assertThatThrownBy(() -> service.command(RUN.since(2), (_, _) -> ""))
         .hasMessageContaining("already has a command 'run'");
-    assertThatThrownBy(() -> service.scan(GET, (view, key) -> ""))
+    assertThatThrownBy(() -> service.scan(GET, (_, _) -> ""))
         .hasMessageContaining("already has a query 'get'");
-    assertThatThrownBy(() -> withTimers().timers(A, (key, tx) -> {}))
+    assertThatThrownBy(() -> withTimers().timers(A, (_, _) -> {}))
         .hasMessageContaining("already has a timer table 'a'");
   }
 
   @Test
   void newCommandWaitsForItsLevelWhileOldMembersFireTheSameTimers() {
     scripts.add(tx -> A.schedule(tx, 1L, Duration.ofSeconds(1)));
-    RocksService upgraded = withTimers().command(NEW, (text, tx) -> (long) text.length());
+    RocksService upgraded = withTimers().command(NEW, (text, _) -> (long) text.length());
     SimulatedCluster cluster = SimulatedCluster.of(3);
     SimulatedService<Command, Reply> notes =
         cluster.serve(simulated(upgraded).upgradedFrom(simulated(withTimers())));

@@ -231,7 +231,7 @@ class RocksStateMachineTest {
   @Test
   void scanQueryReadsAFixedViewAndStopsWhenCancelled() throws Exception {
     QueryType<String, Long> count = QueryType.of("count", Codec.utf8(), Codec.int64());
-    var query = RocksQuery.scan(count, (view, request) -> view.scan(NAMES).count());
+    var query = RocksQuery.scan(count, (view, _) -> view.scan(NAMES).count());
     try (Engine engine = new RocksEngine(directory, 4 << 20)) {
       NavigableMap<byte[], Optional<byte[]>> changes = KeySpan.newMap();
       changes.put(NAMES.encodeKey(1L), Optional.of(new byte[0]));
@@ -424,7 +424,7 @@ class RocksStateMachineTest {
       var _ = Scripts.snapshot(state);
 
       File tables =
-          Stream.of(directory.toFile().listFiles((parent, name) -> name.endsWith(".sst")))
+          Stream.of(directory.toFile().listFiles((_, name) -> name.endsWith(".sst")))
               .max(Comparator.comparingLong(File::length))
               .orElseThrow();
       try (RandomAccessFile file = new RandomAccessFile(tables, "rw")) {

@@ -49,7 +49,7 @@ class SafeDefaultsTest {
 
   private final List<Consumer<RocksTransaction>> scripts = new ArrayList<>();
   private final List<Long> fired = new ArrayList<>();
-  private Consumer<RocksTransaction> onTimer = tx -> {};
+  private Consumer<RocksTransaction> onTimer = _ -> {};
   private int level = 1;
   private long time;
 
@@ -64,7 +64,7 @@ class SafeDefaultsTest {
               scripts.get(number.intValue()).accept(tx);
               return number;
             })
-        .lookup(COUNT, (view, any) -> view.scan(ROWS).count())
+        .lookup(COUNT, (view, _) -> view.scan(ROWS).count())
         .timers(
             TIMERS,
             (key, tx) -> {
@@ -207,28 +207,27 @@ class SafeDefaultsTest {
         costs(400, read(0, 1).andThen(RocksTransaction::rollback).andThen(read(0, 1))),
         costs(300, write(9, 300).andThen(read(9, 1))),
         costs(200, tx -> tx.remove(ROWS, 0L)),
-        costs(200, tx -> tx.merge(ROWS, 0L, new byte[0], (stored, given) -> stored)),
+        costs(200, tx -> tx.merge(ROWS, 0L, new byte[0], (stored, _) -> stored)),
         costs(600, tx -> assertThat(tx.scan(ROWS).toList()).hasSize(3)),
         costs(600, tx -> assertThat(tx.scan(ROWS).skip(2).count()).isOne()),
-        costs(400, tx -> tx.scan(ROWS).limit(2).forEach(row -> {})),
+        costs(400, tx -> tx.scan(ROWS).limit(2).forEach(_ -> {})),
         costs(200, tx -> assertThat(tx.scan(ROWS.range().reversed()).findFirst()).isPresent()),
-        costs(3 * KEY_BYTES, tx -> tx.keys(ROWS.range()).forEach(key -> {})),
+        costs(3 * KEY_BYTES, tx -> tx.keys(ROWS.range()).forEach(_ -> {})),
         costs(
             400,
-            tx -> assertThat(tx.scan(ROWS).flatMap(row -> tx.scan(ROWS)).findFirst()).isPresent()),
+            tx -> assertThat(tx.scan(ROWS).flatMap(_ -> tx.scan(ROWS)).findFirst()).isPresent()),
         // Without the limit, JDK 17 reads more rows than JDK 25.
         costs(
             600,
             tx ->
                 assertThat(
                         tx.scan(ROWS)
-                            .flatMap(
-                                outer -> tx.scan(ROWS).flatMap(inner -> tx.scan(ROWS).limit(1)))
+                            .flatMap(_ -> tx.scan(ROWS).flatMap(_ -> tx.scan(ROWS).limit(1)))
                             .findFirst())
                     .isPresent()),
         costs(slotRow, tx -> TIMERS.get(tx, 7L)),
         costs(0, read(3, 5).andThen(read(4, 5))),
-        costs(0, tx -> tx.scan(ROWS.range().from(3L)).forEach(row -> {})));
+        costs(0, tx -> tx.scan(ROWS.range().from(3L)).forEach(_ -> {})));
   }
 
   private static Arguments costs(int bytes, Consumer<RocksTransaction> script) {
@@ -331,11 +330,11 @@ class SafeDefaultsTest {
   }
 
   private static Consumer<RocksTransaction> read(long key, int times) {
-    return tx -> LongStream.range(0, times).forEach(any -> tx.get(ROWS, key));
+    return tx -> LongStream.range(0, times).forEach(_ -> tx.get(ROWS, key));
   }
 
   private static Consumer<RocksTransaction> throwing(Throwable thrown) {
-    return tx -> Scripts.throwUndeclared(thrown);
+    return _ -> Scripts.throwUndeclared(thrown);
   }
 
   private static List<Long> keys(RocksStateMachine<?, ?> machine) {

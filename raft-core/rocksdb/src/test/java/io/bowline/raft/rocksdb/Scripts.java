@@ -130,7 +130,7 @@ final class Scripts {
       List<Command> commands,
       List<String> signals)
       throws Exception {
-    return applyTyped(state, position -> time, level, commands, signals);
+    return applyTyped(state, _ -> time, level, commands, signals);
   }
 
   /** Gives each command its own time, by its position in the batch. */

@@ -100,7 +100,7 @@ class ScrubTest {
   }
 
   private List<File> files(String pattern) {
-    return Stream.of(directory.toFile().listFiles((parent, name) -> name.matches(pattern)))
+    return Stream.of(directory.toFile().listFiles((_, name) -> name.matches(pattern)))
         .sorted(Comparator.naturalOrder())
         .toList();
   }

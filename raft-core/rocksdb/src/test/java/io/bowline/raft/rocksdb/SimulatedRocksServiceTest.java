@@ -45,7 +45,7 @@ class SimulatedRocksServiceTest {
 
   private static <M extends RocksStateMachine<Command, Reply>>
       ServiceUnderTest<Command, Reply, M> touching(ServiceUnderTest<Command, Reply, M> service) {
-    return service.asking(random -> TOUCH.command("key"));
+    return service.asking(_ -> TOUCH.command("key"));
   }
 
   private static RunReport run(RunPlan plan, Application<?, ?> service) {
@@ -61,7 +61,7 @@ class SimulatedRocksServiceTest {
 
     assertThat(run(PLAN, touching(ServiceUnderTest.of(diverging))).failure())
         .hasMessageStartingWith("STATE_MACHINE_EQUALITY");
-    assertThat(run(PLAN, touching(ServiceUnderTest.of(diverging)).hashedBy(any -> 0)).failure())
+    assertThat(run(PLAN, touching(ServiceUnderTest.of(diverging)).hashedBy(_ -> 0)).failure())
         .isNull();
     assertThat(run(PLAN, touching(ServiceUnderTest.of(diverging::inMemory))).failure()).isNull();
   }
@@ -141,8 +141,8 @@ class SimulatedRocksServiceTest {
         ServiceUnderTest.of(
                 () -> RocksStateMachine.inMemory(application), Codec.utf8(), Codec.utf8())
             .recoveredBy(RocksStateMachine::afterCrash)
-            .asking(random -> "key")
-            .querying(random -> "key")
+            .asking(_ -> "key")
+            .querying(_ -> "key")
             .holding(machine ->
                 machine.inspect(view ->
                     assertThat(view.get(TOUCHED, "key").orElse(0L)).isEqualTo(view.timeNanos())));

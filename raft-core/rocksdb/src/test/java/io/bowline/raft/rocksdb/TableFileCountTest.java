@@ -89,7 +89,7 @@ class TableFileCountTest {
   }
 
   private List<File> tableFiles() {
-    return Arrays.stream(directory.toFile().listFiles((parent, name) -> name.endsWith(".sst")))
+    return Arrays.stream(directory.toFile().listFiles((_, name) -> name.endsWith(".sst")))
         .sorted()
         .toList();
   }

@@ -22,7 +22,7 @@ class UnreadableValueTest {
 
   private static final Table<Long, String> CODES = Table.of("codes", KeyCodec.int64(), DIGITS);
   private static final Table<Long, String> NULLS =
-      Table.of("nulls", KeyCodec.int64(), Codec.of(Codec.utf8()::encode, bytes -> null));
+      Table.of("nulls", KeyCodec.int64(), Codec.of(Codec.utf8()::encode, _ -> null));
   private static final CommandType<String, String> STORE =
       CommandType.of("store", Codec.utf8(), Codec.utf8());
 
@@ -160,7 +160,7 @@ class UnreadableValueTest {
     try {
       tx.put(CODES, tx.index(), code);
       return "stored";
-    } catch (RuntimeException e) {
+    } catch (RuntimeException _) {
       return "failed";
     }
   }

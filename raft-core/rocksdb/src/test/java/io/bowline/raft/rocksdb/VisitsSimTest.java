@@ -22,7 +22,7 @@ class VisitsSimTest {
         ServiceUnderTest.of(() -> RocksStateMachine.inMemory(VISITS), Codec.utf8(), Codec.int64())
             .recoveredBy(RocksStateMachine::afterCrash)
             .hashedBy(RocksStateMachine::stateHash)
-            .asking(random -> "ada")
-            .explainedBy(0L, (count, guest) -> count + 1, (count, guest) -> count));
+            .asking(_ -> "ada")
+            .explainedBy(0L, (count, _) -> count + 1, (count, _) -> count));
   }
 }

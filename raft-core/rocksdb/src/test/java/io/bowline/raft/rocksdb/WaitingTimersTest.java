@@ -28,7 +28,7 @@ class WaitingTimersTest {
   private final RocksService service =
       RocksService.of(ROWS)
           .maxReadBytes(10_000)
-          .timers(TIMERS, (key, tx) -> tx.get(ROWS, 0L))
+          .timers(TIMERS, (_, tx) -> tx.get(ROWS, 0L))
           .command(
               SCHEDULE,
               (count, tx) -> {

@@ -48,7 +48,7 @@ public final class BootstrapCall {
     }
     BootstrapCall call = new BootstrapCall(runtime, environment, timeoutNanos);
     Runnable endPermission = runtime.permitBootstrap();
-    var _ = call.result.whenComplete((end, cancelled) -> endPermission.run());
+    var _ = call.result.whenComplete((_, _) -> endPermission.run());
     // A closed host has no timers, so the checks would not notice.
     var _ = runtime.logClosed().thenRun(() -> call.giveUp("the node has stopped"));
     call.check();

@@ -49,7 +49,7 @@ public record HostList(Map<NodeId, Host> hosts, int voters, int featureLevel) {
 
   /** Throws {@link IllegalArgumentException}, naming the line, if the text is not a valid list. */
   static Map<NodeId, Host> parse(String sourceName, String text) {
-    return parse(sourceName, text, warning -> {});
+    return parse(sourceName, text, _ -> {});
   }
 
   /** Also reports the entries that are valid, but look wrong. */

@@ -178,11 +178,11 @@ final class MissingReplicaTracker {
     ReplicaReplacer attempt =
         replacements.replace(
             List.of(new LostReplica(replica.group, replica.incarnation)),
-            any -> true,
+            _ -> true,
             host.addresses(),
             store,
             ATTEMPT_NANOS,
-            progress -> {});
+            _ -> {});
     attempts.put(replica.group, attempt);
     var _ = attempt.result().thenAccept(end -> host.execute(() -> onAttemptEnded(replica, end)));
   }

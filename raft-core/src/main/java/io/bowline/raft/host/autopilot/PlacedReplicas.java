@@ -97,7 +97,7 @@ final class PlacedReplicas implements ReplacementService.Placement {
     if (acceptsReplicas()
         && host.list().votersOf(group).contains(host.self)
         && store.incarnation(group) == null) {
-      join(group, failure -> {});
+      join(group, _ -> {});
     }
   }
 

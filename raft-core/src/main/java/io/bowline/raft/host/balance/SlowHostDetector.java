@@ -42,7 +42,7 @@ final class SlowHostDetector {
           && peer.isReplicating()
           && peer.problem() == ServingProblem.LOG_LAGGING) {
         laggingInThisRound.add(member.id());
-        laggedAt.computeIfAbsent(member.id(), host -> new TreeMap<>()).put(group, now);
+        laggedAt.computeIfAbsent(member.id(), _ -> new TreeMap<>()).put(group, now);
       }
     }
   }

@@ -75,7 +75,7 @@ public final class LocalWatch<A> {
     }
     waitUntilNanos = environment.nanoTime() + waitNanos;
     nextMode = firstMode == null ? nextMode : firstMode;
-    var _ = outcome.whenComplete((result, cancellation) -> release());
+    var _ = outcome.whenComplete((_, _) -> release());
     read();
     return outcome;
   }

@@ -50,7 +50,7 @@ public record StoragePrecheck(
     Identity found;
     try {
       found = isEmpty() && other.exists() ? other.owner() : null;
-    } catch (StorageException notAReplica) {
+    } catch (StorageException _) {
       return; // for example, a host directory or a file of the application
     }
     if (found != null
@@ -90,7 +90,7 @@ public record StoragePrecheck(
   private static boolean isHostDirectory(Disk disk, Path directory) {
     try {
       return SharedLogInspection.isHostDirectory(disk, directory);
-    } catch (IOException notAHostDirectory) {
+    } catch (IOException _) {
       return false; // for example, the application has its own folder named "identity"
     }
   }

@@ -227,7 +227,7 @@ public final class DirectoryRebuilder {
       boolean isRetry,
       Function<MembershipPoll, RebuildDecision> decide) {
     inquiries.values().removeIf(inquiry -> inquiry.poll().isStopped());
-    Inquiry inquiry = inquiries.computeIfAbsent(path, any -> startInquiry(group, peers));
+    Inquiry inquiry = inquiries.computeIfAbsent(path, _ -> startInquiry(group, peers));
     // Count the pauses instead of reading the clock. A simulated thread cannot block, so there the
     // wait ends at once and the caller opens the directory again later.
     long nanos = Objects.requireNonNull(maxWait).toNanos();
@@ -288,7 +288,7 @@ public final class DirectoryRebuilder {
     ReplicaReplacer replacer =
         service.replace(
             lost,
-            group -> true,
+            _ -> true,
             target.peers(),
             local,
             Long.MAX_VALUE,

@@ -195,7 +195,7 @@ public final class MembershipPoll {
     if (!report.problem().isEmpty()) {
       problems.put(group, report.problem());
     }
-    Set<GroupId> reported = reportedBy.computeIfAbsent(from, any -> new TreeSet<>());
+    Set<GroupId> reported = reportedBy.computeIfAbsent(from, _ -> new TreeSet<>());
     reported.add(group);
     if (report.groupCount() > 0 && reported.size() >= report.groupCount()) {
       fullyReported.add(from);
@@ -206,7 +206,7 @@ public final class MembershipPoll {
   }
 
   private History historyOf(MembershipReport report) {
-    List<History> known = histories.computeIfAbsent(report.group(), any -> new ArrayList<>());
+    List<History> known = histories.computeIfAbsent(report.group(), _ -> new ArrayList<>());
     for (History history : known) {
       if (history.bootstrapId().equals(report.bootstrapId())) {
         return history;

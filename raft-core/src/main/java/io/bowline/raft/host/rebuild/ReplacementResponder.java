@@ -197,7 +197,7 @@ final class ReplacementResponder {
                 false,
                 CHANGE_TIMEOUT_NANOS,
                 Long.MAX_VALUE,
-                progress -> {},
+                _ -> {},
                 false),
             outcome -> {
               groupsBeingChanged.remove(request.group());

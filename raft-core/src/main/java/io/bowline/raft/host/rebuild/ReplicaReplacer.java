@@ -143,7 +143,7 @@ public final class ReplicaReplacer {
     active.retainAll(pending.keySet());
     Map<GroupId, String> problems = new TreeMap<>();
     pending.forEach((group, lost) -> {
-      Attempt attempt = attempts.computeIfAbsent(group, any -> new Attempt(now));
+      Attempt attempt = attempts.computeIfAbsent(group, _ -> new Attempt(now));
       advance(lost, attempt, reports.get(group), now);
       problems.put(group, attempt.problem);
     });

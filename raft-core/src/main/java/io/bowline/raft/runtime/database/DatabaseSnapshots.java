@@ -126,7 +126,7 @@ final class DatabaseSnapshots implements SnapshotDatabase {
         // A new snapshot would wait for the log, which waits for the space of the copy.
         creator.get().publisher().reduceNewestToMetadata(creator.get().policy().syncedIndex());
       }
-      creator.get().request(SnapshotPurpose.EXPIRY, outcome -> {});
+      creator.get().request(SnapshotPurpose.EXPIRY, _ -> {});
     }
   }
 

@@ -97,7 +97,7 @@ public final class FailureTracker {
   /** Immutable, oldest first, and replaced under the lock. */
   private volatile List<Failure> failures = List.of();
 
-  private volatile IntConsumer countListener = count -> {};
+  private volatile IntConsumer countListener = _ -> {};
 
   public FailureTracker(LongSupplier clock) {
     this.clock = clock;

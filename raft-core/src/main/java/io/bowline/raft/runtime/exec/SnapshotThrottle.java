@@ -53,7 +53,7 @@ public final class SnapshotThrottle implements SnapshotPace {
 
   /** Returns a throttle that never pauses but still aborts I/O when the node stops. */
   public SnapshotPace unthrottled() {
-    return bytes -> requireRunning();
+    return _ -> requireRunning();
   }
 
   /** For a replica that cannot serve yet. It pauses only for the host's other groups. */

@@ -32,7 +32,7 @@ public final class UserCodeGuard {
   private final NodeLogContext logContext;
   private final FailureTracker failures;
   private final Map<String, LogThrottle> throttles = new LinkedHashMap<>();
-  private volatile Consumer<Throwable> fatalHandler = cause -> {};
+  private volatile Consumer<Throwable> fatalHandler = _ -> {};
 
   /** Creates the guard for one node. */
   public UserCodeGuard(NodeEnvironment environment, GroupId group, NodeId node) {
@@ -140,7 +140,7 @@ public final class UserCodeGuard {
    */
   private synchronized long acquireLogPermit(String message) {
     return throttles
-        .computeIfAbsent(message, key -> new LogThrottle(WARNING_INTERVAL_NANOS))
+        .computeIfAbsent(message, _ -> new LogThrottle(WARNING_INTERVAL_NANOS))
         .acquire(environment.nanoTime());
   }
 

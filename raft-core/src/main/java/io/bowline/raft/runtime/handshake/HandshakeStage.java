@@ -179,7 +179,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   public void stop() {
     stopped = true;
     cancelProgressLog.run();
-    mismatchTimers.forEach((peer, cancel) -> cancel.run());
+    mismatchTimers.forEach((_, cancel) -> cancel.run());
     tasks.clear();
   }
 

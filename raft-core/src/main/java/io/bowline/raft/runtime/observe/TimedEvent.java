@@ -3,7 +3,7 @@ package io.bowline.raft.runtime.observe;
 /** A JDK Flight Recorder event with a duration. It is recorded only if {@link #end} is called. */
 public interface TimedEvent {
   /** The no-op event used when recording is off. */
-  TimedEvent NONE = (position, amount) -> {};
+  TimedEvent NONE = (_, _) -> {};
 
   /** The event types. Each defines the arguments of {@link TimedEvent#end}. */
   enum Kind {

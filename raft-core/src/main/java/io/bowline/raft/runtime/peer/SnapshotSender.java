@@ -341,7 +341,7 @@ final class SnapshotSender {
   private static void close(SnapshotReader reader) {
     try {
       reader.close();
-    } catch (IOException e) {
+    } catch (IOException _) {
       // Ignored: the file was only read, so no data can be lost.
     }
   }

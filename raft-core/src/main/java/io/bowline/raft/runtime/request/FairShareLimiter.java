@@ -181,7 +181,7 @@ final class FairShareLimiter {
   }
 
   private static Usage usageOf(Map<Object, Usage> table, Object caller) {
-    return table.computeIfAbsent(caller, any -> new Usage(table, caller));
+    return table.computeIfAbsent(caller, _ -> new Usage(table, caller));
   }
 
   private synchronized void add(Charge charge, PendingRequest request, int sign) {

@@ -147,7 +147,7 @@ public final class WatchRegistry {
           rechecks.put(topic, recheck);
         } else {
           rechecks.computeIfPresent(
-              topic, (same, old) -> old.query.equals(recheck.query) ? old : null);
+              topic, (_, old) -> old.query.equals(recheck.query) ? old : null);
         }
       }
     }
@@ -192,7 +192,7 @@ public final class WatchRegistry {
   public synchronized @Nullable Refusal registerLocal(Runnable wake, String topic, long waitNanos) {
     return ended || !localWatches.contains(wake)
         ? new Refusal.Unconfirmed("the node is closing or was removed")
-        : add(wake, topics -> wake.run(), topic, waitNanos);
+        : add(wake, _ -> wake.run(), topic, waitNanos);
   }
 
   private @Nullable Refusal add(Object key, Notifier notifier, String topic, long waitNanos) {
@@ -215,7 +215,7 @@ public final class WatchRegistry {
         topicLengths.clear();
       }
       topicLengths.set(topic.length());
-      byTopic.computeIfAbsent(topic, first -> new LinkedHashSet<>(2)).add(subscriber);
+      byTopic.computeIfAbsent(topic, _ -> new LinkedHashSet<>(2)).add(subscriber);
       resize(1);
     }
     subscriber.expiries.merge(
@@ -338,7 +338,7 @@ public final class WatchRegistry {
 
   private void end(Subscriber subscriber, String topic) {
     unregister(subscriber, topic);
-    unsent.computeIfAbsent(subscriber, first -> new ArrayList<>()).add(topic);
+    unsent.computeIfAbsent(subscriber, _ -> new ArrayList<>()).add(topic);
   }
 
   /** Sends the notices and starts the rechecks. The apply stage calls it after each iteration. */

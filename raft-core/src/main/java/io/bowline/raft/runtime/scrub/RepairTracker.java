@@ -125,7 +125,7 @@ final class RepairTracker {
     try {
       cursor.file().verify(cursor.offset());
       return true;
-    } catch (IOException e) {
+    } catch (IOException _) {
       return false;
     }
   }

@@ -27,7 +27,7 @@ final class SessionNameIndex {
   void add(SessionState session) {
     if (session.isNamed()) {
       SequencedSet<SessionState> all =
-          byName.computeIfAbsent(session.name, any -> new LinkedHashSet<>());
+          byName.computeIfAbsent(session.name, _ -> new LinkedHashSet<>());
       all.add(session);
       recount(session.name, all.size() - 1, all.size());
     }
@@ -78,9 +78,9 @@ final class SessionNameIndex {
 
   private void recount(String name, int before, int after) {
     byCount.computeIfPresent(
-        before, (count, names) -> names.remove(name) && names.isEmpty() ? null : names);
+        before, (_, names) -> names.remove(name) && names.isEmpty() ? null : names);
     if (after > 0) {
-      byCount.computeIfAbsent(after, any -> new LinkedHashSet<>()).add(name);
+      byCount.computeIfAbsent(after, _ -> new LinkedHashSet<>()).add(name);
     }
   }
 }

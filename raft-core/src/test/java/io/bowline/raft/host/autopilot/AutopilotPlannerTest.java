@@ -153,8 +153,8 @@ class AutopilotPlannerTest {
               member -> problem(member) == ServingProblem.UNREACHABLE,
               reports,
               id -> id.equals(outdated) || !reports.containsKey(id) ? "disagrees" : null,
-              (id, report) -> true,
-              id -> null));
+              (_, _) -> true,
+              _ -> null));
     }
 
     private @Nullable ServingProblem problem(Member member) {

@@ -35,7 +35,7 @@ class LeaderBalancePlannerTest {
   private int balance() {
     for (int moves = 0; ; moves++) {
       HostMessage.StartTransfer move =
-          LeaderBalancePlanner.next(hosts, groups.values(), any -> true).orElse(null);
+          LeaderBalancePlanner.next(hosts, groups.values(), _ -> true).orElse(null);
       if (move == null) {
         return moves;
       }
@@ -59,10 +59,10 @@ class LeaderBalancePlannerTest {
 
   @Test
   void evensOutLeadersPerHostWithTheFewestTransfers() {
-    IntStream.range(0, 100).forEach(any -> add(0, List.of(1, 2, 3)));
+    IntStream.range(0, 100).forEach(_ -> add(0, List.of(1, 2, 3)));
 
     assertThat(balance()).isEqualTo(66);
-    assertThat(sums(led -> 1)).containsExactly(34, 33, 33);
+    assertThat(sums(_ -> 1)).containsExactly(34, 33, 33);
   }
 
   @Test
@@ -86,11 +86,11 @@ class LeaderBalancePlannerTest {
 
   @Test
   void skipsUnreportedHostsAndRecentlyMovedGroups() {
-    IntStream.range(0, 4).forEach(any -> add(0, List.of(1, 2)));
+    IntStream.range(0, 4).forEach(_ -> add(0, List.of(1, 2)));
 
-    assertThat(LeaderBalancePlanner.next(Set.of(NodeId.of("n1")), groups.values(), any -> true))
+    assertThat(LeaderBalancePlanner.next(Set.of(NodeId.of("n1")), groups.values(), _ -> true))
         .isEmpty();
-    assertThat(LeaderBalancePlanner.next(hosts, groups.values(), any -> false)).isEmpty();
+    assertThat(LeaderBalancePlanner.next(hosts, groups.values(), _ -> false)).isEmpty();
   }
 
   @Test

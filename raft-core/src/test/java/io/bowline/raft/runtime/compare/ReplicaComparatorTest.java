@@ -59,7 +59,7 @@ class ReplicaComparatorTest {
           RecordedMetrics.reportingTo(metrics),
           EventFeeds.recordingTo(events, guarded),
           verdicts::add,
-          peers -> {});
+          _ -> {});
 
   ReplicaComparatorTest() throws IOException {}
 

@@ -19,8 +19,8 @@ class DatabaseDamageTest {
           new GuardedEnvironment(new ManualEnvironment(), GroupId.of("g"), self),
           /* rebuildsFromPeers= */ false,
           () -> Membership.of(Member.voter(self, "local:1")),
-          error -> false,
-          (damaged, wantsSnapshot) -> {});
+          _ -> false,
+          (_, _) -> {});
 
   @Test
   void badSectorOfAReplacedDatabaseDoesNotExplainLaterDamage() {

@@ -29,7 +29,7 @@ class DatabaseSpaceMonitorTest {
           new DatabaseWithSpace(),
           new GuardedEnvironment(environment, GroupId.of("g"), NodeId.of("n1")),
           () -> {},
-          hasSpace -> {});
+          _ -> {});
 
   private int pollsOfNextBackoff() {
     monitor.backOff();

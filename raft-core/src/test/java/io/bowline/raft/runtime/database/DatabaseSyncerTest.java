@@ -49,7 +49,7 @@ class DatabaseSyncerTest {
         };
     Membership members = Membership.of(Member.voter(self, "local:1"));
     DatabaseDamage damage =
-        new DatabaseDamage(guarded, false, () -> members, error -> false, (damaged, wants) -> {});
+        new DatabaseDamage(guarded, false, () -> members, _ -> false, (_, _) -> {});
     AtomicReference<DatabaseSyncer> syncer = new AtomicReference<>();
     syncer.set(
         new DatabaseSyncer(
@@ -58,7 +58,7 @@ class DatabaseSyncerTest {
             guarded,
             damage,
             () -> syncer.get().syncIfDue(Runnable::run),
-            (reason, cause) -> events.add(reason)));
+            (reason, _) -> events.add(reason)));
     return syncer.get();
   }
 

@@ -59,7 +59,7 @@ class DurableStateRecordsTest {
     @Override
     public void store(List<StateRecord> changes) {
       changes.forEach(change ->
-          values.compute(HexFormat.of().formatHex(change.key()), (key, old) -> change.value()));
+          values.compute(HexFormat.of().formatHex(change.key()), (_, _) -> change.value()));
     }
   }
 

@@ -124,13 +124,13 @@ class CallbackExecutorTest {
   void callbackRunsEvenIfExecutorRejectsOrDropsIt() {
     for (Executor bad :
         List.<Executor>of(
-            task -> {
+            _ -> {
               throw new RejectedExecutionException("full");
             },
-            task -> {
+            _ -> {
               throw new NoClassDefFoundError("gone");
             },
-            task -> {})) {
+            _ -> {})) {
       CompletableFuture<String> result = new CompletableFuture<>();
       Executor callbacks = callbacks(newEnvironment(bad));
 

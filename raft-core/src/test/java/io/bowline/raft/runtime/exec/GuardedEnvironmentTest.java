@@ -59,7 +59,7 @@ class GuardedEnvironmentTest {
         Proxy.newProxyInstance(
             NodeMetrics.class.getClassLoader(),
             new Class<?>[] {NodeMetrics.Sink.class},
-            (self, method, arguments) -> {
+            (_, method, _) -> {
               Thread.currentThread().interrupt();
               throw new OutOfMemoryError(method.getName());
             });

@@ -79,7 +79,7 @@ public final class ManualEnvironment implements NodeEnvironment {
   }
 
   public ArrayDeque<Runnable> queuedTasks(Stage stage) {
-    return tasks.computeIfAbsent(stage, any -> new ArrayDeque<>());
+    return tasks.computeIfAbsent(stage, _ -> new ArrayDeque<>());
   }
 
   /** Corrupts a file in place, so that readers that have it open see the damage. */

@@ -59,8 +59,8 @@ class StageExecutorTest {
     int deathsBefore = ThreadDeaths.count();
     CompletableFuture<Throwable> death = new CompletableFuture<>();
     executor.execute(() -> {
-      Thread.currentThread().setUncaughtExceptionHandler((thread, e) -> death.complete(e));
-      GuardedLogger.divert((level, text) -> {
+      Thread.currentThread().setUncaughtExceptionHandler((_, e) -> death.complete(e));
+      GuardedLogger.divert((_, _) -> {
         throw new OutOfMemoryError("while logging");
       });
       throw new OutOfMemoryError("in the task");

@@ -144,12 +144,12 @@ class HandshakeProtocolTest {
             Runnable::run,
             Runnable::run,
             PEER_INCARNATION::equals,
-            (file, failure) -> {
+            (_, failure) -> {
               throw new AssertionError(failure);
             });
     protocol =
         new HandshakeProtocol(
-            GROUP, storage, bootstrap, bootIds, any -> false, new RecordingListener());
+            GROUP, storage, bootstrap, bootIds, _ -> false, new RecordingListener());
   }
 
   @AfterEach

@@ -29,7 +29,7 @@ class PeerBootRegistryTest {
           background::add,
           Runnable::run,
           MEMBER::equals,
-          (file, failure) -> results.add(failure));
+          (_, failure) -> results.add(failure));
 
   PeerBootRegistryTest() throws StorageException {}
 

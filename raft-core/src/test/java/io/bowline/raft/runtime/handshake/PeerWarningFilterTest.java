@@ -15,7 +15,7 @@ class PeerWarningFilterTest {
           Proxy.newProxyInstance(
               GroupLink.class.getClassLoader(),
               new Class<?>[] {GroupLink.class},
-              (self, method, arguments) -> method.getName().equals("hashCode") ? (Object) 1 : PEER);
+              (_, method, _) -> method.getName().equals("hashCode") ? (Object) 1 : PEER);
 
   private long seconds;
   private final PeerWarningFilter filter =

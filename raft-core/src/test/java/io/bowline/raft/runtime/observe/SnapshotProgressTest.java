@@ -44,7 +44,7 @@ class SnapshotProgressTest {
               taken.add(index);
             }
           },
-          (kind, text) -> {});
+          (_, _) -> {});
 
   private void tenSecondsPass() {
     timers.remove(0).run();

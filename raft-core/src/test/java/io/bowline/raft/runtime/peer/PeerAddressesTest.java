@@ -28,7 +28,7 @@ class PeerAddressesTest {
           Proxy.newProxyInstance(
               Transport.class.getClassLoader(),
               new Class<?>[] {Transport.class},
-              (self, method, arguments) -> {
+              (_, method, arguments) -> {
                 transportCalls.add(method.getName() + " " + arguments[1]);
                 return null;
               });

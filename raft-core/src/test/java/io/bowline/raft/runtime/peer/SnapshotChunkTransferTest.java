@@ -67,7 +67,7 @@ class SnapshotChunkTransferTest {
               () -> {},
               () -> WINDOW_BYTES,
               results::add,
-              status -> {});
+              _ -> {});
       baselineOpenFiles = environment.disk.open();
     }
 

@@ -51,7 +51,7 @@ class SnapshotSenderTest {
             environment,
             new FailureTracker(() -> 0),
             new SnapshotRestorerTest.NoOpListener(),
-            (kind, text) -> {});
+            (_, _) -> {});
     sender =
         new SnapshotSender(NodeId.of("n1"), files, environment, progress, () -> snapshotRequests++);
   }

@@ -35,9 +35,9 @@ class ApplyCostModelTest {
 
   @Test
   void choosesLargeBatchesWhenTheCostIsPerBatchRatherThanPerEntry() {
-    recordSingleEntryBatches(count -> 25 * MILLI);
+    recordSingleEntryBatches(_ -> 25 * MILLI);
 
-    assertThat(batchLimitAfter(10, count -> 25 * MILLI)).isGreaterThan(1000);
+    assertThat(batchLimitAfter(10, _ -> 25 * MILLI)).isGreaterThan(1000);
   }
 
   /**
@@ -46,7 +46,7 @@ class ApplyCostModelTest {
    */
   @Test
   void choosesLargeBatchesEvenIfPerBatchOverheadExceedsTheTargetDuration() {
-    recordSingleEntryBatches(count -> 150 * MILLI);
+    recordSingleEntryBatches(_ -> 150 * MILLI);
 
     long limit = batchLimitAfter(50, count -> 150 * MILLI + count * MILLI / 10);
 
@@ -70,8 +70,8 @@ class ApplyCostModelTest {
 
   @Test
   void estimateChargesFixedCostOncePerBatch() {
-    recordSingleEntryBatches(count -> 25 * MILLI);
-    batchLimitAfter(10, count -> 25 * MILLI);
+    recordSingleEntryBatches(_ -> 25 * MILLI);
+    batchLimitAfter(10, _ -> 25 * MILLI);
 
     assertThat(cost.estimateNanos(1000)).isLessThan(100 * MILLI);
   }

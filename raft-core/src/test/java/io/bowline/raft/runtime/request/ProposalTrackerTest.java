@@ -31,7 +31,7 @@ class ProposalTrackerTest {
           pending,
           outcomes,
           () -> 1,
-          new DeadlineTimer(new ManualEnvironment(), task -> {}, () -> {}),
+          new DeadlineTimer(new ManualEnvironment(), _ -> {}, () -> {}),
           RecordedMetrics.reportingTo(new RecordedMetrics()),
           new ProposalBatcher(new AtomicInteger()),
           () -> {});

@@ -24,7 +24,7 @@ class ReadTrackerTest {
           () -> 1,
           new DeadlineTimer(new ManualEnvironment(), Runnable::run, () -> {}),
           RecordedMetrics.reportingTo(new RecordedMetrics()),
-          ready -> {},
+          _ -> {},
           () -> 0,
           () -> false);
 
@@ -46,7 +46,7 @@ class ReadTrackerTest {
   @ValueSource(booleans = {false, true})
   void expiredReadsAreRefusedAndNoLongerRetained(boolean confirmed) {
     reads.add(List.of(queryWithDeadline(20), queryWithDeadline(10)));
-    reads.submit(0, input -> {});
+    reads.submit(0, _ -> {});
     assertThat(reads.trackedBatches()).isOne();
     if (confirmed) {
       reads.onConfirmed(1, 1);

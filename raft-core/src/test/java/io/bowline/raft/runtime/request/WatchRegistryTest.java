@@ -63,7 +63,7 @@ class WatchRegistryTest {
     }
 
     private WatchRegistry.Recheck recheck(int queryBytes) {
-      return new WatchRegistry.Recheck(Payload.of(new byte[queryBytes]), now -> rechecksStarted++);
+      return new WatchRegistry.Recheck(Payload.of(new byte[queryBytes]), _ -> rechecksStarted++);
     }
 
     @Override
@@ -216,7 +216,7 @@ class WatchRegistryTest {
     for (String topic : List.of("a", "b", "c")) {
       WatchRegistry.Recheck recheck =
           new WatchRegistry.Recheck(
-              Payload.EMPTY, now -> assertThat(DeferredWakeups.tryDefer(wake)).isTrue());
+              Payload.EMPTY, _ -> assertThat(DeferredWakeups.tryDefer(wake)).isTrue());
       assertThat(registry.register(GROUP, new ReplyBuffer(client), topic, WAIT_NANOS, recheck))
           .isNull();
       registry.signal(topic);

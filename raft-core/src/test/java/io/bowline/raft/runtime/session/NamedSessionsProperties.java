@@ -93,7 +93,7 @@ class NamedSessionsProperties {
   private void reopen(boolean bySnapshot) throws IOException {
     for (StateRecord record : records.drain()) {
       stored.compute(
-          ByteBuffer.wrap(record.key()), (key, old) -> record.value() == null ? null : record);
+          ByteBuffer.wrap(record.key()), (_, _) -> record.value() == null ? null : record);
     }
     long hash = table.hash();
     if (bySnapshot) {

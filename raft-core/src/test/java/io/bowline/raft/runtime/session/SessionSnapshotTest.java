@@ -29,7 +29,7 @@ class SessionSnapshotTest {
   private static List<SessionSnapshot.Reply> read(byte[] bytes) throws IOException {
     List<SessionSnapshot.Reply> all = new ArrayList<>();
     SessionSnapshot.read(
-        new ByteArrayInputStream(bytes), (id, key, used, lowest, replies) -> all.addAll(replies));
+        new ByteArrayInputStream(bytes), (_, _, _, _, replies) -> all.addAll(replies));
     return all;
   }
 

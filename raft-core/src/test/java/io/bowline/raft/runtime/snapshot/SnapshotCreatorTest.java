@@ -83,7 +83,7 @@ class SnapshotCreatorTest {
     environment.immediate.addAll(List.of(Stage.CALLBACK, Stage.APPLY));
     List<SnapshotOutcome> second = new ArrayList<>();
 
-    node.runtime.snapshot(first -> node.runtime.snapshot(second::add));
+    node.runtime.snapshot(_ -> node.runtime.snapshot(second::add));
     environment.run();
 
     assertThat(second).singleElement().isInstanceOf(Taken.class);
@@ -104,7 +104,7 @@ class SnapshotCreatorTest {
   @Test
   void refusesSnapshotWhileAnotherIsBeingWritten() {
     environment.paused.add(Stage.STATE);
-    node.runtime.snapshot(first -> {});
+    node.runtime.snapshot(_ -> {});
     environment.run();
 
     assertSnapshotFails(Reason.IN_PROGRESS);

@@ -95,9 +95,7 @@ class SnapshotRequestTest {
 
   @Test
   void soleVoterWithoutStateHaltsEvenIfItOnceHadPeers() throws StorageException {
-    node.setup
-        .storage()
-        .remember(StorageFixture.OTHER.incarnation(), new BootId(1, 1), peer -> true);
+    node.setup.storage().remember(StorageFixture.OTHER.incarnation(), new BootId(1, 1), _ -> true);
     ManuallySteppedNode restarted = restartWithoutState();
     environment.advance(SECOND);
     assertThat(restarted.runtime.haltedBecause()).contains("no other voter");

@@ -41,10 +41,7 @@ public class SnapshotRestorerTest {
   private final CountingDisk disk = new CountingDisk(files);
   private final SnapshotProgress progress =
       new SnapshotProgress(
-          new ManualEnvironment(),
-          new FailureTracker(() -> 0),
-          new NoOpListener(),
-          (kind, text) -> {});
+          new ManualEnvironment(), new FailureTracker(() -> 0), new NoOpListener(), (_, _) -> {});
   private CompatibilityLevels levels = new CompatibilityLevels(1);
   private int pauses;
   private int pausesUntilDescriptors = Integer.MAX_VALUE;
@@ -62,7 +59,7 @@ public class SnapshotRestorerTest {
     disk.limitTo(0);
     pausesUntilDescriptors = 3;
 
-    assertThat(restore(snapshots).restore(index -> true, target)).isNotNull();
+    assertThat(restore(snapshots).restore(_ -> true, target)).isNotNull();
 
     assertThat(pauses).isEqualTo(3);
     assertThat(restored).isEqualTo(Snapshots.content(-LAST.index(), STATE_BYTES));
@@ -75,7 +72,7 @@ public class SnapshotRestorerTest {
     disk.limitTo(0);
     pausesUntilDescriptors = 3;
 
-    assertThat(restore(snapshots).restore(index -> true, target)).isNotNull();
+    assertThat(restore(snapshots).restore(_ -> true, target)).isNotNull();
     assertThat(pauses).isEqualTo(3);
   }
 
@@ -94,7 +91,7 @@ public class SnapshotRestorerTest {
     SnapshotFiles snapshots = Snapshots.on(disk);
     disk.limitTo(0);
 
-    assertThatThrownBy(() -> restore(snapshots).restore(index -> true, target))
+    assertThatThrownBy(() -> restore(snapshots).restore(_ -> true, target))
         .hasMessageContaining("out of file descriptors");
     assertThatThrownBy(snapshots::newest)
         .isInstanceOfSatisfying(
@@ -110,13 +107,13 @@ public class SnapshotRestorerTest {
     SnapshotFiles snapshots = Snapshots.on(disk);
     snapshots.verify(LAST, Snapshots.FREE);
     disk.limitTo(0);
-    assertThatThrownBy(() -> restore(snapshots).restore(index -> true, target))
+    assertThatThrownBy(() -> restore(snapshots).restore(_ -> true, target))
         .hasMessageContaining("out of file descriptors");
     assertThat(progress.inProgress()).isEmpty();
 
     disk.limitTo(10);
     files.delete(Snapshots.file(LAST.index()));
-    assertThat(restore(snapshots).restore(index -> true, target)).isNull();
+    assertThat(restore(snapshots).restore(_ -> true, target)).isNull();
     assertThat(snapshots.kept()).isEmpty();
   }
 
@@ -126,7 +123,7 @@ public class SnapshotRestorerTest {
     SnapshotFiles snapshots = Snapshots.on(disk);
     levels = new CompatibilityLevels(0);
 
-    assertThatThrownBy(() -> restore(snapshots).restore(index -> true, target))
+    assertThatThrownBy(() -> restore(snapshots).restore(_ -> true, target))
         .hasMessageContaining("needs application level 1, and this application has level 0");
 
     assertThat(restored).isEmpty();

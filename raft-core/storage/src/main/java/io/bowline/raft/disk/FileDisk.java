@@ -113,7 +113,7 @@ public final class FileDisk implements Disk {
     try {
       Files.readAttributes(file, BasicFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
       return true;
-    } catch (NoSuchFileException e) {
+    } catch (NoSuchFileException _) {
       return false;
     } catch (FileSystemException e) {
       // A path below a regular file is missing too, but has no exception of its own.

@@ -178,7 +178,7 @@ final class LocalDiskFile implements DiskFile {
         at += channel.write(source, at);
       }
       return false;
-    } catch (IOException again) {
+    } catch (IOException _) {
       return channel.isOpen();
     }
   }

@@ -119,7 +119,7 @@ final class LockFile implements Closeable {
           channel.truncate(firstLine.getBytes(UTF_8).length);
         }
       };
-    } catch (OverlappingFileLockException e) {
+    } catch (OverlappingFileLockException _) {
       // Other code in this JVM holds the lock. On POSIX, closing our channel would release it.
       keepOpen = true;
       throw heldBy(file, "another class loader of this process, or under another path");

@@ -61,7 +61,7 @@ final class ReadAheadChunk {
    * ignoring failure, and returns the buffer for reuse.
    */
   ByteBuffer abandon() {
-    return reading.handle((nothing, failure) -> bytes).join();
+    return reading.handle((_, _) -> bytes).join();
   }
 
   /** Copies from the given file offset into {@code target}; returns the number of bytes copied. */

@@ -122,7 +122,7 @@ final class ReadAheadScanner implements Closeable {
     try {
       openNext();
       return true;
-    } catch (IOException e) {
+    } catch (IOException _) {
       return false;
     }
   }

@@ -88,7 +88,7 @@ final class ShortageException extends FileSystemException {
     try {
       FileChannel.open(directory, StandardOpenOption.READ).close();
       return true;
-    } catch (IOException e) {
+    } catch (IOException _) {
       return false;
     }
   }

@@ -60,7 +60,7 @@ class ReadAheadScannerTest {
       new FileDisk()
           .scan(
               write(contents),
-              (file, open) -> {
+              (_, open) -> {
                 byte[] expected = left.remove(0);
                 int reads = random.nextInt(12);
                 int at = 0;
@@ -123,7 +123,7 @@ class ReadAheadScannerTest {
     List<Path> files = write(contents(4 * CHUNK, 4 * CHUNK));
     IOException enough = new IOException("enough");
     Disk.ScanVisitor visitor =
-        (file, open) -> {
+        (_, open) -> {
           assertThat(open.read(ByteBuffer.allocate(1), 0)).isEqualTo(1);
           requireReadOnly(open);
           throw enough;
@@ -135,8 +135,7 @@ class ReadAheadScannerTest {
     assertThatThrownBy(() -> open.write(ByteBuffer.allocate(1), 0))
         .isInstanceOf(UnsupportedOperationException.class);
     assertThatThrownBy(open::force).isInstanceOf(UnsupportedOperationException.class);
-    assertThatThrownBy(() -> open.force(failure -> {}))
-        .isInstanceOf(UnsupportedOperationException.class);
+    assertThatThrownBy(() -> open.force(_ -> {})).isInstanceOf(UnsupportedOperationException.class);
   }
 
   private static void truncate(Path file, long size) throws IOException {

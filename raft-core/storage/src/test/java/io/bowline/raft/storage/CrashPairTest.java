@@ -130,7 +130,7 @@ class CrashPairTest {
           RaftStorage storage = start(layout, disk);
           Snapshots.publish(Objects.requireNonNull(storage.snapshots()), 9, 0, 10);
           acknowledged = 9;
-          storage.resetAfter(Snapshots.meta(9), ignored -> {});
+          storage.resetAfter(Snapshots.meta(9), _ -> {});
         });
   }
 

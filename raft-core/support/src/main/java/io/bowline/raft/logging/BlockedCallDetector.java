@@ -27,7 +27,7 @@ public final class BlockedCallDetector {
   public static final int SNAPSHOT_CALL_SECONDS = 60;
 
   /** Reports nothing. For environments whose tasks have no thread of their own. */
-  public static final BlockedCallDetector DISABLED = new BlockedCallDetector(check -> {});
+  public static final BlockedCallDetector DISABLED = new BlockedCallDetector(_ -> {});
 
   private static final GuardedLogger LOG = GuardedLogger.of(BlockedCallDetector.class);
 
@@ -106,7 +106,7 @@ public final class BlockedCallDetector {
     NodeLogContext node = call.node;
     long suppressed =
         throttles
-            .computeIfAbsent(source, any -> new LogThrottle(CHECKS_BETWEEN_WARNINGS))
+            .computeIfAbsent(source, _ -> new LogThrottle(CHECKS_BETWEEN_WARNINGS))
             .acquire(checks);
     if (suppressed != LogThrottle.SUPPRESSED) {
       Throwable stack = new Throwable("the stack of thread " + call.thread.getName());

@@ -25,7 +25,7 @@ public final class BuildVersion {
       if (in != null) {
         build.load(in);
       }
-    } catch (IOException unreadable) {
+    } catch (IOException _) {
       return RELEASE;
     }
     String version = build.getProperty("version");

@@ -149,7 +149,7 @@ public final class GuardedLogger {
           logWithoutPairs(level, text, escapedCause);
         }
       }
-    } catch (Throwable lost) { // a logging failure cannot be reported, so ignore it
+    } catch (Throwable _) { // a logging failure cannot be reported, so ignore it
       clearNewInterrupt(interrupted);
       return;
     }

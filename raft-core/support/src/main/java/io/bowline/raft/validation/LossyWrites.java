@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 public final class LossyWrites {
   private static final ScopedValue<Consumer<String>> HANDLER = ScopedValue.newInstance();
 
-  private static final ScopedValue.Carrier TOLERATING = handledBy(problem -> {});
+  private static final ScopedValue.Carrier TOLERATING = handledBy(_ -> {});
 
   private LossyWrites() {}
 

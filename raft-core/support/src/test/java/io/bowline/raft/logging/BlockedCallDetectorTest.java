@@ -19,7 +19,7 @@ class BlockedCallDetectorTest {
 
   @BeforeEach
   void captureWarnings() {
-    previous = GuardedLogger.divert((level, text) -> warnings.add(text.get()));
+    previous = GuardedLogger.divert((_, text) -> warnings.add(text.get()));
   }
 
   @AfterEach

@@ -17,7 +17,7 @@ class GuardedLoggerTest {
               Proxy.newProxyInstance(
                   Logger.class.getClassLoader(),
                   new Class<?>[] {Logger.class},
-                  (self, method, arguments) -> {
+                  (_, _, _) -> {
                     Thread.currentThread().interrupt();
                     throw thrown;
                   });

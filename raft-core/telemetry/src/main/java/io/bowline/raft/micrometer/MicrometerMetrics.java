@@ -147,7 +147,7 @@ public final class MicrometerMetrics implements RaftMetrics {
       if (!closed) {
         peerGauges
             .computeIfAbsent(
-                new PeerGauge(name, peer), g -> gauge(name, tags.and("peer", peer.value())))
+                new PeerGauge(name, peer), _ -> gauge(name, tags.and("peer", peer.value())))
             .set(value);
       }
     }
@@ -186,7 +186,7 @@ public final class MicrometerMetrics implements RaftMetrics {
     public void add(String name, String tag, String value, long delta) {
       if (!closed) {
         tagged
-            .computeIfAbsent(new Tagged(name, value), key -> counter(name, tags.and(tag, value)))
+            .computeIfAbsent(new Tagged(name, value), _ -> counter(name, tags.and(tag, value)))
             .increment((double) delta);
       }
     }

@@ -82,7 +82,7 @@ class AlertRulesTest {
               .directory(directory.toFile())
               .redirectErrorStream(true)
               .start();
-    } catch (IOException missing) {
+    } catch (IOException _) {
       process = abort("needs promtool");
     }
     String output = new String(process.getInputStream().readAllBytes(), UTF_8);

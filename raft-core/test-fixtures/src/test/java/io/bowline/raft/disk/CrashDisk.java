@@ -249,7 +249,7 @@ public final class CrashDisk implements Disk {
   }
 
   private static Inode copied(Map<Integer, Inode> copies, Inode inode) {
-    return copies.computeIfAbsent(inode.id, id -> inode.copy());
+    return copies.computeIfAbsent(inode.id, _ -> inode.copy());
   }
 
   /** Returns the file's content in the page cache. */
@@ -317,7 +317,7 @@ public final class CrashDisk implements Disk {
       some.add(
           afterPowerCut(
               unsynced.stream()
-                  .filter(each -> random.nextInt(8) < share)
+                  .filter(_ -> random.nextInt(8) < share)
                   .collect(Collectors.toSet())));
     }
     return some;

@@ -59,7 +59,7 @@ public final class CrashPairSweep {
     try {
       step.run(disk);
       return false;
-    } catch (CrashDisk.PowerCut e) {
+    } catch (CrashDisk.PowerCut _) {
       return true;
     }
   }

@@ -283,7 +283,7 @@ class StorageGuardsTest {
         new InterceptingDisk(disk)
             .before(
                 Operation.LIST,
-                call -> {
+                _ -> {
                   if (broken.getAndSet(false)) {
                     throw new IllegalStateException("broken disk");
                   }

@@ -131,7 +131,7 @@ final class AdminFixture implements AutoCloseable {
               best.address(),
               AdminRequest.newBuilder().setGroup(group).setTransfer("n1").build(),
               TIMEOUT,
-              none -> {});
+              _ -> {});
           GroupView view = view(group);
           return view.hasMayFail()
               && view.getTrouble().isEmpty()

@@ -66,7 +66,7 @@ final class AdminTestHost implements AutoCloseable {
             Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {Transport.class},
-                (self, method, given) ->
+                (_, method, given) ->
                     method.getName().equals("send")
                         ? send(grpc, (GroupId) given[0], (Peer) given[1], (Message) given[2])
                         : method.invoke(grpc, given));
@@ -124,7 +124,7 @@ final class AdminTestHost implements AutoCloseable {
         default ->
             Stream.generate(() -> node(group).propose(words.get(2)))
                 .limit(Long.parseLong(words.get(3)))
-                .forEach(call -> {});
+                .forEach(_ -> {});
       }
       return "ok";
     } catch (RaftException | RuntimeException e) {
@@ -153,7 +153,7 @@ final class AdminTestHost implements AutoCloseable {
     if (faults.isEmpty()) {
       return real.send(group, to, message);
     }
-    Set<Peer> known = peers.computeIfAbsent(group, any -> ConcurrentHashMap.newKeySet());
+    Set<Peer> known = peers.computeIfAbsent(group, _ -> ConcurrentHashMap.newKeySet());
     known.add(to);
     if (message instanceof Message.TimeoutNow && faults.contains(group + " wrong-successor")) {
       return known.stream()

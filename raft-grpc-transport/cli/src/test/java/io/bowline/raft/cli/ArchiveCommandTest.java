@@ -405,7 +405,7 @@ class ArchiveCommandTest {
   }
 
   private static GroupBuilder<?, ?> describe(RaftHost host, GroupId group) {
-    return host.group(group, new FaultyWordCounter(fault -> false))
+    return host.group(group, new FaultyWordCounter(_ -> false))
         .commands(Codec.utf8())
         .replies(Codec.int64());
   }
@@ -419,7 +419,7 @@ class ArchiveCommandTest {
         RaftHost.builder()
             .cluster(ClusterId.of("shop"))
             .node(NodeId.of("n" + number))
-            .metrics((group, node) -> new ArchiveGauge())
+            .metrics((_, _) -> new ArchiveGauge())
             .transport(transport);
     if (!listedHosts.isEmpty()) {
       builder.autopilot(
@@ -439,7 +439,7 @@ class ArchiveCommandTest {
       root.bootstrap(Membership.of(Member.voter(host.node(), host.address())));
     } else {
       root.open();
-      data.resumeAll(opened -> {}).get();
+      data.resumeAll(_ -> {}).get();
     }
     return data;
   }
@@ -471,7 +471,7 @@ class ArchiveCommandTest {
                   new ArchivePolicy(Duration.ofDays(1), null),
                   groups,
                   admin,
-                  known -> Survey.only(admin, List.of(address(0)), "", TIMEOUT),
+                  _ -> Survey.only(admin, List.of(address(0)), "", TIMEOUT),
                   progress::write)) {
         runner.run(startTimeout, true);
         return 0;

@@ -89,8 +89,7 @@ class AutopilotCommandsTest {
       AdminRequest.Builder endless =
           AdminRequest.newBuilder().setGroup("g").setBootstrap(true).setWithinMillis(3_600_000);
       assertThatIOException()
-          .isThrownBy(
-              () -> admin.ask(address(0), endless.build(), Duration.ofSeconds(1), none -> {}));
+          .isThrownBy(() -> admin.ask(address(0), endless.build(), Duration.ofSeconds(1), _ -> {}));
     }
 
     awaitOutput("status --only --nodes " + address(0), AWAITS_REQUEST);
@@ -122,7 +121,7 @@ class AutopilotCommandsTest {
             .open();
     hosts.put(number, host);
     transport.serveAdmin(host);
-    host.group(GroupId.of("g"), new FaultyWordCounter(fault -> false))
+    host.group(GroupId.of("g"), new FaultyWordCounter(_ -> false))
         .commands(Codec.utf8())
         .replies(Codec.int64())
         .directory(directory.resolve(data))

@@ -45,7 +45,7 @@ final class BackgroundWriteLoad implements AutoCloseable {
                 .replies(Codec.int64())
                 .addresses(addresses),
             word,
-            (outcome, sentNanos) -> {
+            (outcome, _) -> {
               if (outcome instanceof Outcome.Committed<Long> done) {
                 acknowledged.add(done.index());
               }

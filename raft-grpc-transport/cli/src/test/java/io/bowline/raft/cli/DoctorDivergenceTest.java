@@ -340,7 +340,7 @@ class DoctorDivergenceTest {
     awaitOutput("is equal on n1, n2, n3", "doctor", "--compare-state");
     states.get(1).value = 1;
 
-    var other = nodes.get(1).admin().within(PATIENCE).hashState(1_000_000, bytes -> {});
+    var other = nodes.get(1).admin().within(PATIENCE).hashState(1_000_000, _ -> {});
     assertThat(run("admin", "raise-application-level", "2", "--within", "2s").out())
         .contains("refused NOT_HASHED", "another comparison");
 

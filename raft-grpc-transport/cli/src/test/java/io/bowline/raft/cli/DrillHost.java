@@ -88,7 +88,7 @@ final class DrillHost implements AutoCloseable {
             .autopilot(AutopilotConfig.polling(() -> list))
             .transport(withFirewall(grpc))
             .disk(new FaultyDisk())
-            .metrics((group, self) -> new GaugeSink())
+            .metrics((_, _) -> new GaugeSink())
             .scrubPause(Duration.ofSeconds(1))
             .compareInterval(Duration.ofSeconds(1))
             .open();
@@ -122,7 +122,7 @@ final class DrillHost implements AutoCloseable {
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {Transport.class},
-            (proxy, method, args) -> {
+            (_, method, args) -> {
               boolean isDropped =
                   switch (method.getName()) {
                     case "send" -> cutOff.contains(((Peer) args[1]).id());
@@ -161,7 +161,7 @@ final class DrillHost implements AutoCloseable {
 
     @Override
     public StateSnapshot snapshot() {
-      return out -> failIf(Defect.SNAPSHOT_THROWS, "the store is closed");
+      return _ -> failIf(Defect.SNAPSHOT_THROWS, "the store is closed");
     }
 
     @Override

@@ -43,9 +43,9 @@ class FailedOpenRetryTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final GroupId ORDERS = GroupId.of("orders");
   private static final StateMachineFactory<String, Long> WORKS =
-      path -> new FaultyWordCounter(fault -> false);
+      _ -> new FaultyWordCounter(_ -> false);
   private static final StateMachineFactory<String, Long> FAILS =
-      path -> {
+      _ -> {
         throw new IOException("no licence");
       };
 
@@ -73,11 +73,11 @@ class FailedOpenRetryTest {
         host.directory(
             directory.resolve("log"),
             StorageOptions.defaults().withSegmentBytes(1 << 20),
-            (owner, group) -> describe(placedFactory));
+            (_, _) -> describe(placedFactory));
     try (var node = describe(WORKS).bootstrap(Membership.of(Member.voter(host.node(), address)))) {
       await().atMost(TIMEOUT).until(node::isLeader);
     }
-    assertThat(data.resumeAll(opened -> {}).get().problems()).containsKey(ORDERS);
+    assertThat(data.resumeAll(_ -> {}).get().problems()).containsKey(ORDERS);
   }
 
   @AfterEach
@@ -163,7 +163,7 @@ class FailedOpenRetryTest {
         retryMayEnd.join();
       }
     }
-    placedFactory = path -> new StuckOnClose();
+    placedFactory = _ -> new StuckOnClose();
     await().atMost(TIMEOUT).until(() -> host.groups().containsKey(ORDERS));
     Thread caller = new Thread(direct);
     caller.start();

@@ -80,7 +80,7 @@ class HostRepairTest {
     HostDirectory rebuilt = start(0, "n0");
 
     assertThat(directory.resolve("n0/set-aside/1/identity")).hasBinaryContent(bytes);
-    assertThat(rebuilt.resumeAll(count -> {}).join().problems()).isEmpty();
+    assertThat(rebuilt.resumeAll(_ -> {}).join().problems()).isEmpty();
     await().atMost(TIMEOUT).until(() -> Files.notExists(directory.resolve("n0/set-aside/1")));
     awaitFirstHostServes();
   }
@@ -179,7 +179,7 @@ class HostRepairTest {
   }
 
   private static GroupBuilder<?, ?> describe(RaftHost host, GroupId group) {
-    return host.group(group, new FaultyWordCounter(fault -> false))
+    return host.group(group, new FaultyWordCounter(_ -> false))
         .commands(Codec.utf8())
         .replies(Codec.int64());
   }

@@ -71,9 +71,9 @@ class ImportedIndexTest {
       var options =
           new Restoration.Wish(CLUSTER, GROUP, N1, host.address(), GroupSettings.defaults());
       Restoration.importState(
-          empty -> {}, INDEX, new FileDisk(), directory, options, new SecureRandom());
+          _ -> {}, INDEX, new FileDisk(), directory, options, new SecureRandom());
       RaftNode<String, Long> node =
-          host.group(GROUP, new FaultyWordCounter(fault -> false))
+          host.group(GROUP, new FaultyWordCounter(_ -> false))
               .commands(Codec.utf8())
               .replies(Codec.int64())
               .directory(directory)
@@ -84,8 +84,7 @@ class ImportedIndexTest {
           await()
               .atMost(Duration.ofMinutes(1))
               .until(
-                  () ->
-                      node.propose("halt").thenCompose(any -> node.status()).get().haltedBecause(),
+                  () -> node.propose("halt").thenCompose(_ -> node.status()).get().haltedBecause(),
                   Objects::nonNull);
       Matcher advice = Pattern.compile("--stop-before (\\d{19}@\\d+)").matcher(reason);
       assertThat(advice.find()).as(reason).isTrue();

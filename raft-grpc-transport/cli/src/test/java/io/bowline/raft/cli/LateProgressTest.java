@@ -50,8 +50,7 @@ class LateProgressTest {
 
   @Test
   void archiverThatGivesUpDuringASurveyEndsWithItsOutcome(@TempDir Path archive) throws Exception {
-    List<String> lines =
-        run((request, replies) -> {}, "archive", archive.toString(), "--all", "--within=1s");
+    List<String> lines = run((_, _) -> {}, "archive", archive.toString(), "--all", "--within=1s");
 
     assertThat(lines).last().asString().startsWith("refused NOT_ARCHIVED");
   }

@@ -139,12 +139,12 @@ class LoadBalancerTest {
               .transport(transport)
               .open()) {
         transport.serveAdmin(host);
-        host.group(GROUP, new FaultyWordCounter(fault -> false))
+        host.group(GROUP, new FaultyWordCounter(_ -> false))
             .commands(Codec.utf8())
             .replies(Codec.int64())
             .directory(Path.of(args[0]))
             .bootstrap(Membership.of(members.toArray(Member[]::new)));
-        ParentLink.serve(line -> "ok");
+        ParentLink.serve(_ -> "ok");
       }
     }
   }
@@ -168,7 +168,7 @@ class LoadBalancerTest {
         for (int turn = 0; ; turn++) {
           forward(listening.accept(), ports.get(turn % ports.size()));
         }
-      } catch (IOException closed) {
+      } catch (IOException _) {
         threads.shutdown();
       }
     }
@@ -189,7 +189,7 @@ class LoadBalancerTest {
           to) {
         to.setTcpNoDelay(true);
         from.getInputStream().transferTo(to.getOutputStream());
-      } catch (IOException broken) {
+      } catch (IOException _) {
         // Both sockets are now closed, which also stops the opposite direction.
       }
     }

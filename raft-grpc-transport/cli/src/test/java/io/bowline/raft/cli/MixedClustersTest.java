@@ -29,7 +29,7 @@ class MixedClustersTest {
             .transport(transport)
             .open();
     transport.serveAdmin(host);
-    host.group(GroupId.of("g"), new FaultyWordCounter(fault -> false))
+    host.group(GroupId.of("g"), new FaultyWordCounter(_ -> false))
         .commands(Codec.utf8())
         .replies(Codec.int64())
         .directory(directory.resolve(cluster))

@@ -57,7 +57,7 @@ class PlacedGroupCommandsTest {
 
     restart(
         2,
-        (host, group) -> {
+        (_, _) -> {
           throw new IllegalStateException("a setting is missing");
         });
     assertThat(run("doctor", 1)).contains("n2 cannot open group orders: a setting is missing");
@@ -83,7 +83,7 @@ class PlacedGroupCommandsTest {
   }
 
   private static GroupBuilder<?, ?> describe(RaftHost host, GroupId group) {
-    return host.group(group, new FaultyWordCounter(fault -> false))
+    return host.group(group, new FaultyWordCounter(_ -> false))
         .commands(Codec.utf8())
         .replies(Codec.int64());
   }
@@ -110,7 +110,7 @@ class PlacedGroupCommandsTest {
     HostDirectory data =
         host.directory(directory.resolve("n" + number), StorageOptions.defaults(), factory);
     describe(host, ROOT).storage(data.place(ROOT)).open();
-    data.resumeAll(opened -> {}).get();
+    data.resumeAll(_ -> {}).get();
   }
 
   private void awaitOutput(String command, String pattern) {

@@ -493,8 +493,8 @@ class RestoreArchiveTest {
 
     try (Restoration plan = Restoration.fromArchive(new FileDisk(), archive, file(".backup"), 15)) {
       assertThatIOException()
-          .isThrownBy(() ->
-              plan.writeTo(small, data, options, new Random(1), (step, done) -> steps.add(step)))
+          .isThrownBy(
+              () -> plan.writeTo(small, data, options, new Random(1), (step, _) -> steps.add(step)))
           .withMessageContaining("needs 65 MiB");
     }
     assertThat(steps).isEmpty();

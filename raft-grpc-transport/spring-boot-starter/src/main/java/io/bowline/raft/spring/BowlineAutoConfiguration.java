@@ -77,7 +77,7 @@ public final class BowlineAutoConfiguration {
   /** A member must vote and replicate even if no bean or request ever asks for it. */
   @Bean
   static LazyInitializationExcludeFilter bowlineEagerNode() {
-    return (name, definition, type) -> name.equals("raftNode") || name.equals("bowlineKeepAlive");
+    return (name, _, _) -> name.equals("raftNode") || name.equals("bowlineKeepAlive");
   }
 
   /** A post-processor precedes all other beans, one of which might create the missing parent. */

@@ -44,7 +44,7 @@ final class SingletonRetainer implements InstantiationAwareBeanPostProcessor {
   @Override
   public boolean postProcessAfterInstantiation(Object bean, String name) {
     if (isAttempting && factory.containsBeanDefinition(name)) {
-      retained.computeIfAbsent(name, any -> retain(bean, name));
+      retained.computeIfAbsent(name, _ -> retain(bean, name));
     }
     return true;
   }

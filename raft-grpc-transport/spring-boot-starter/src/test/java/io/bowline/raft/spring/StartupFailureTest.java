@@ -41,7 +41,7 @@ class StartupFailureTest {
     assertThat(failure).isNotNull();
     // Skip Spring's analyzers that need a bean factory.
     return SpringFactoriesLoader.forDefaultResourceLocation()
-        .load(FailureAnalyzer.class, (type, name, needsArguments) -> {})
+        .load(FailureAnalyzer.class, (_, _, _) -> {})
         .stream()
         .map(analyzer -> analyzer.analyze(failure))
         .filter(Objects::nonNull)

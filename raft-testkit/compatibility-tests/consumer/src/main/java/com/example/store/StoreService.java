@@ -87,7 +87,7 @@ final class StoreService {
           exchange.getRequestMethod().equals("PUT")
               ? client.submitAndWait(key + "=" + value)
               : client.queryAndWait(key);
-      int status = outcome.fold(reply -> 200, refusal -> 503, unknownReason -> 504);
+      int status = outcome.fold(_ -> 200, _ -> 503, _ -> 504);
       respond(exchange, status, outcome.orElse(outcome.toString()));
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();

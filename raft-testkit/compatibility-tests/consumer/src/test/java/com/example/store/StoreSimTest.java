@@ -12,11 +12,8 @@ class StoreSimTest {
     cluster.run(
         ServiceUnderTest.of(Store::new, Codec.utf8(), Codec.utf8())
             .asking(random -> "key=" + random.nextInt(100))
-            .querying(random -> "key")
+            .querying(_ -> "key")
             .hashedBy(Store::stateHash)
-            .explainedBy(
-                "",
-                (value, put) -> put.substring("key=".length()),
-                (before, after, request) -> before));
+            .explainedBy("", (_, put) -> put.substring("key=".length()), (before, _, _) -> before));
   }
 }

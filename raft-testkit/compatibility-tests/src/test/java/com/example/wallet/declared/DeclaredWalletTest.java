@@ -125,12 +125,12 @@ class DeclaredWalletTest {
           nodes,
           node ->
               node.group(WalletV2.SERVICE.applicationLevel(3))
-                  .admit((submitter, command) -> !command.is(CLOSE)));
+                  .admit((_, command) -> !command.is(CLOSE)));
       raise(nodes, 3);
       assertInvalid(client.submitAndWait(CLOSE, "a"), "does not admit");
 
       var withoutClose =
-          RocksService.withoutSafeguards().command(WalletV2.OPEN, (in, tx) -> in.cents());
+          RocksService.withoutSafeguards().command(WalletV2.OPEN, (in, _) -> in.cents());
       deploy(nodes, node -> node.group(withoutClose.applicationLevel(3).oldestApplicationLevel(3)));
       assertInvalid(client.submitAndWait(CLOSE, "a"), "close");
       assertThat(client.submitAndWait(WalletV2.OPEN, new Open("c", "cy", 5)).orElseThrow())

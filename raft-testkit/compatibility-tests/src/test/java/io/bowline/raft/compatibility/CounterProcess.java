@@ -201,7 +201,7 @@ final class CounterProcess {
   }
 
   private String startHash(RaftNode<?, ?> node, long afterIndex) {
-    hash = node.admin().within(Duration.ofSeconds(15)).hashState(afterIndex, bytes -> {});
+    hash = node.admin().within(Duration.ofSeconds(15)).hashState(afterIndex, _ -> {});
     // The status is taken on the node's thread, so the request is registered when it returns.
     node.status().join();
     return "started";
@@ -220,7 +220,7 @@ final class CounterProcess {
     }
     HostDirectory shared = null;
     if (number % 2 == 1) {
-      shared = host.directory(data, STORAGE, (_, id) -> describe(host));
+      shared = host.directory(data, STORAGE, (_, _) -> describe(host));
       group.storage(shared.place(GROUP));
     } else {
       group.directory(data);
@@ -228,7 +228,7 @@ final class CounterProcess {
     if (!HOSTS_FILE.isEmpty()) {
       RaftNode<Increment, Reply> node = group.open();
       if (shared != null) {
-        shared.resumeAll(opened -> {}).join();
+        shared.resumeAll(_ -> {}).join();
       }
       return node;
     }

@@ -112,7 +112,7 @@ class DeclaredServiceTest {
         TimerTable.of("expiry", KeyCodec.utf8().map(Integer::valueOf, id -> "#" + id));
     deploy(
         RocksService.of(BANS)
-            .timers(expiry, (id, tx) -> {})
+            .timers(expiry, (_, _) -> {})
             .command(
                 BAN,
                 (customer, tx) -> {
@@ -188,7 +188,7 @@ class DeclaredServiceTest {
             .before(2, JacksonCodec.stable(Ban.class));
     var raw = CommandType.of("json", Codec.utf8(), Codec.utf8());
     String explicitNull = "{\"customer\":\"eve\",\"reason\":null}";
-    deploy(FIRST.command(changed, (in, tx) -> in.customer()));
+    deploy(FIRST.command(changed, (in, _) -> in.customer()));
     var client = cluster.client();
 
     assertThat(ban()).isEqualTo("xx");

@@ -131,8 +131,7 @@ final class GoldenDatabaseGroup implements AutoCloseable {
               .storageOptions(STORAGE)
               .snapshots(SnapshotConfig.defaults().withEveryLogBytes(50_000));
       if (id.equals("n1")) {
-        group.storage(
-            host.directory(directory.resolve(id), STORAGE, (_, name) -> group).place(GROUP));
+        group.storage(host.directory(directory.resolve(id), STORAGE, (_, _) -> group).place(GROUP));
       } else {
         group.directory(directory.resolve(id));
       }
@@ -159,7 +158,7 @@ final class GoldenDatabaseGroup implements AutoCloseable {
         Proxy.newProxyInstance(
             Transport.class.getClassLoader(),
             new Class<?>[] {Transport.class},
-            (proxy, method, args) -> {
+            (_, method, args) -> {
               if (method.getName().equals("start")) {
                 onStart.accept((TransportHandler) args[1]);
               } else if (method.getName().equals("peers")) {

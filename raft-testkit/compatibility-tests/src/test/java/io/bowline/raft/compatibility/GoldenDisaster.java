@@ -142,14 +142,14 @@ final class GoldenDisaster implements AutoCloseable {
         RaftHost.builder()
             .cluster(ClusterId.of("golden"))
             .node(NodeId.of(id))
-            .transport(GoldenDatabaseGroup.transport(id, ports, handler -> {}))
+            .transport(GoldenDatabaseGroup.transport(id, ports, _ -> {}))
             .open();
     Path own = directory.resolve(id);
     GroupBuilder<Command, Reply> group = host.group(GROUP, GoldenShards.SERVICE);
     if (layout == Layout.HOST) {
       group
           .directory(Files.createDirectories(own.resolve("db")).resolve(GROUP.value()))
-          .storage(host.directory(own.resolve("raft"), STORAGE, (h, g) -> group).place(GROUP));
+          .storage(host.directory(own.resolve("raft"), STORAGE, (_, _) -> group).place(GROUP));
     } else {
       group.directory(own).storageOptions(STORAGE);
     }

@@ -61,7 +61,7 @@ final class GoldenShards implements AutoCloseable {
           new ShardHost(
               id,
               directory.resolve(id),
-              GoldenDatabaseGroup.transport(id, ports, handler -> {}),
+              GoldenDatabaseGroup.transport(id, ports, _ -> {}),
               AutopilotConfig.of("n0=n0:1,n1=n1:1,n2=n2:1"),
               SERVICE));
     }

@@ -47,7 +47,7 @@ final class JsonCounters
   /** Returns the count of this build's client. A watch waits for the requested count. */
   static final QueryType<Long, Long> REACHES =
       QueryType.of("count", Codec.int64(), Codec.int64())
-          .waitingOn(wanted -> "", (wanted, count) -> count >= wanted);
+          .waitingOn(_ -> "", (wanted, count) -> count >= wanted);
 
   private State state = new State(Map.of(), Set.of(), Map.of()).copy();
   private int restores;
@@ -70,7 +70,7 @@ final class JsonCounters
 
   @Override
   public List<QueryType.Handler<?, ?>> queryHandlers() {
-    return List.of(REACHES.handledBy(wanted -> count("CURRENT")));
+    return List.of(REACHES.handledBy(_ -> count("CURRENT")));
   }
 
   @Override

@@ -95,7 +95,7 @@ final class ShardHost implements AutoCloseable {
     StorageOptions options = StorageOptions.defaults().withSegmentBytes(64 << 10);
     HostDirectory data = host.directory(directory.resolve("raft"), options, groups);
     groups.describe(host, ROOT).storage(data.place(ROOT)).open();
-    var problems = data.resumeAll(opened -> {}).join().problems();
+    var problems = data.resumeAll(_ -> {}).join().problems();
     if (!problems.isEmpty()) {
       throw new IllegalStateException("groups did not resume: " + problems);
     }

@@ -36,7 +36,7 @@ public final class Races {
    */
   public static <T> T awaitWithoutTimers(CompletableFuture<T> future) {
     CountDownLatch done = new CountDownLatch(1);
-    var _ = future.whenComplete((result, failure) -> done.countDown());
+    var _ = future.whenComplete((_, _) -> done.countDown());
     assertTrue(
         assertDoesNotThrow(() -> done.await(1, TimeUnit.HOURS)),
         "lost wake-up: work is pending, but every thread is asleep");

@@ -99,7 +99,7 @@ class RaftClientRaceTest {
     RaftClient<String, String> client = builder().open();
 
     concurrently(
-        () -> assertSucceeds(client.query("a").thenCompose(first -> client.query("b"))),
+        () -> assertSucceeds(client.query("a").thenCompose(_ -> client.query("b"))),
         () -> assertSucceeds(client.query("c")));
   }
 

@@ -41,7 +41,7 @@ class RaftNodeRaceTest {
   private static final Duration WAIT = Duration.ofMinutes(1);
   private static final QueryType<Long, Long> AT_LEAST =
       QueryType.of("at-least", Codec.int64(), Codec.int64())
-          .waitingOn(wanted -> TOPIC, (wanted, sum) -> sum >= wanted);
+          .waitingOn(_ -> TOPIC, (wanted, sum) -> sum >= wanted);
 
   private static final class Sum implements QueryableStateMachine<Long, Long> {
     private long sum;
@@ -57,7 +57,7 @@ class RaftNodeRaceTest {
 
     @Override
     public List<QueryType.Handler<?, ?>> queryHandlers() {
-      return List.of(AT_LEAST.handledBy(wanted -> sum));
+      return List.of(AT_LEAST.handledBy(_ -> sum));
     }
   }
 
@@ -139,7 +139,7 @@ class RaftNodeRaceTest {
 
   @FrayTest(resetClassLoaderPerIteration = false, iterations = 40)
   void watchThatRacesWithAWriteSeesIt() throws Exception {
-    withLeader((leader, taskEnded) -> {
+    withLeader((leader, _) -> {
       for (long round = 1; round <= 3; round++) {
         long sum = round;
         concurrently(

@@ -14,7 +14,7 @@ public final class CallingTest {
                 frames
                     .takeWhile(
                         frame -> !frame.getClassName().matches("(net\\.jqwik|org\\.junit)\\..*"))
-                    .reduce((callee, caller) -> caller))
+                    .reduce((_, caller) -> caller))
             .orElseThrow();
     return test.getClassName() + "." + test.getMethodName();
   }

@@ -38,7 +38,7 @@ public final class DateChecks {
     this.clocks = clocks;
     cluster
         .network()
-        .observe((from, to, message) -> {
+        .observe((_, _, message) -> {
           if (message instanceof Message.RequestVote request) {
             candidacies.putIfAbsent(request.term(), simulation.now());
           }

@@ -48,7 +48,7 @@ public record DiskCopy(SimulatedDisk disk, LogTermModel log, Ballot vote) {
     DiskCopy copy = of(cluster, slot);
     try {
       cluster.layout().renew(copy.disk().process(), random);
-    } catch (IOException refused) {
+    } catch (IOException _) {
       return null;
     }
     return new DiskCopy(copy.disk(), copy.log(), new Ballot(copy.log().lastTerm(), null));

@@ -170,7 +170,7 @@ final class FaultFreePhaseWorkload<C, R> {
     FaultFreeCallListener.TrackedCall asked = history.trackIfFaultFree(Kind.OPENING, slot);
     CompletableFuture<?> _ =
         node.openSession()
-            .whenComplete((outcome, thrown) -> {
+            .whenComplete((outcome, _) -> {
               if (!life.isDead() && asked != null) {
                 asked.ended(outcome);
               }
@@ -204,7 +204,7 @@ final class FaultFreePhaseWorkload<C, R> {
    */
   private CompletableFuture<Outcome<R>> forgetOnFailure(
       RaftSession<C, R> in, long sequence, CompletableFuture<Outcome<R>> asked) {
-    return asked.whenComplete((outcome, thrown) -> {
+    return asked.whenComplete((outcome, _) -> {
       boolean isRejected =
           outcome instanceof Outcome.NotCommitted<R>(Refusal.Invalid invalid, _)
               && invalid.kind() != Refusal.Invalid.Kind.REFUSED;
@@ -221,7 +221,7 @@ final class FaultFreePhaseWorkload<C, R> {
     FaultFreeCallListener.TrackedCall asked = history.trackIfFaultFree(Kind.REPEATED, slot);
     CompletableFuture<?> _ =
         call.send(value -> in.propose(sequence, value), node::read)
-            .whenComplete((outcome, thrown) -> {
+            .whenComplete((outcome, _) -> {
               in.forget(sequence);
               if (!life.isDead()) {
                 history.returnedAgain(call, outcome);

@@ -94,7 +94,7 @@ public final class MembershipChangeGenerator {
       case SET -> changeSettings();
       case SEVERAL ->
           IntStream.range(0, 3)
-              .forEach(i -> draw(COMBINABLE_KINDS.get(random.nextInt(COMBINABLE_KINDS.size()))));
+              .forEach(_ -> draw(COMBINABLE_KINDS.get(random.nextInt(COMBINABLE_KINDS.size()))));
       case ADD_REMOVED -> addRemoved();
       case RAISE_FEATURE_LEVEL -> raiseFeatureLevel();
       case NONSENSE -> addArbitraryChange();

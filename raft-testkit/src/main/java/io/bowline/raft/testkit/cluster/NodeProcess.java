@@ -125,7 +125,7 @@ public final class NodeProcess {
   /** Allows the process one more timer until the backup ends, because each has its own deadline. */
   public void trackBackup(CompletableFuture<?> backup) {
     pendingBackups++;
-    var _ = backup.whenComplete((outcome, thrown) -> pendingBackups--);
+    var _ = backup.whenComplete((_, _) -> pendingBackups--);
   }
 
   /** Checks that the process stays within its resource limits. */
@@ -202,7 +202,7 @@ public final class NodeProcess {
       serve(neighbour, opened, shared, initial, random.split("neighbour's embedder"));
     }
     if (shared != null && cluster.hosts().autopilot()) {
-      var _ = shared.resumeAll(count -> {});
+      var _ = shared.resumeAll(_ -> {});
     }
   }
 

@@ -137,7 +137,7 @@ public final class NodeStartupPolicy {
   private static boolean exists(StorageProvider storage) {
     try {
       return storage.exists();
-    } catch (StorageException e) {
+    } catch (StorageException _) {
       // Treat unreadable storage as existing, so that the attempt to resume from it reports the
       // error.
       return true;

@@ -43,7 +43,7 @@ public final class OperatorRequest {
   private final Simulation simulation;
   private final RequestedMembershipChange change;
   private final Duration timeout;
-  private Consumer<MembershipOutcome> then = outcome -> {};
+  private Consumer<MembershipOutcome> then = _ -> {};
   private @Nullable Call call;
   private @Nullable MembershipOutcome outcome;
   private boolean retriesUntilReady;

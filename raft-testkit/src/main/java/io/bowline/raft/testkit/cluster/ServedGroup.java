@@ -279,7 +279,7 @@ public final class ServedGroup<C, R> {
   CompletableFuture<@Nullable Void> close() {
     localCaller.end();
     typedCaller.end();
-    return node.closeAsync().whenComplete((closed, never) -> stateMachine.requireViewsClosed());
+    return node.closeAsync().whenComplete((_, _) -> stateMachine.requireViewsClosed());
   }
 
   /** Checks that every call to the closed node has completed, and its tasks are closed. */

@@ -51,7 +51,7 @@ final class HostDirectoryFiles implements DiskLayout {
   @Override
   public void renew(Disk disk, Prng random) throws IOException {
     for (HostRenewal.GroupResult result :
-        HostRenewal.renew(disk, Names.DIRECTORY, List.of(Names.GROUP), random, each -> {})) {
+        HostRenewal.renew(disk, Names.DIRECTORY, List.of(Names.GROUP), random, _ -> {})) {
       if (result.refusal() != null) {
         throw new IOException(result.text());
       }

@@ -28,7 +28,7 @@ public final class Marks {
   public Marks() {}
 
   public void hit(Mark mark) {
-    counts.computeIfAbsent(mark, any -> new long[1])[0]++;
+    counts.computeIfAbsent(mark, _ -> new long[1])[0]++;
   }
 
   public void hitIf(boolean happened, Mark mark) {

@@ -296,7 +296,7 @@ public final class Simulation {
   public void run(Runnable code) {
     try {
       withLogCapture(code);
-    } catch (ProcessDied died) {
+    } catch (ProcessDied _) {
       trace.line(now, -1, "unwound");
     } catch (Exception | Error thrown) {
       if (failure == null && Thrown.isForeign(thrown)) {

@@ -148,7 +148,7 @@ public sealed interface MemberFault extends Fault {
       if (request == null) {
         again.run();
       } else {
-        request.then(outcome -> again.run());
+        request.then(_ -> again.run());
       }
     }
   }

@@ -84,7 +84,7 @@ final class MembershipChangeScenario {
         request.disableRetries();
       }
       if (random.nextInt(4) == 0) {
-        request.then(outcome -> schedule(random.logUniform(MILLI, SECOND), this::addRemoved));
+        request.then(_ -> schedule(random.logUniform(MILLI, SECOND), this::addRemoved));
       }
       injectFault(trouble, base, request, node);
       readByLeaseAtEachAppend();
@@ -94,7 +94,7 @@ final class MembershipChangeScenario {
   /** A membership entry ends the leader's lease, but only until the next heartbeat round. */
   private void readByLeaseAtEachAppend() {
     Consumer<MembershipAt> watcher =
-        entry -> {
+        _ -> {
           if (cluster.history().readModes().hasLeases() && cluster.leaderSlot() >= 0) {
             schedule(0, () -> cluster.operators().readByLease(cluster.leaderSlot()));
           }
@@ -142,13 +142,13 @@ final class MembershipChangeScenario {
       case NONE, STALE -> {}
       case BACK_AS_COPY -> backUpDepartingMembers(base, request);
       case LEADER_DIES -> atAppend(request, this::crashLeader);
-      case LEADER_IS_CUT_OFF -> atAppend(request, entry -> cutOff(cluster.leaderSlot(), -1));
-      case LEADER_REACHES_ONE -> atAppend(request, entry -> cutOff(cluster.leaderSlot(), node));
-      case NODE_DIES -> atAppend(request, entry -> kill(node));
+      case LEADER_IS_CUT_OFF -> atAppend(request, _ -> cutOff(cluster.leaderSlot(), -1));
+      case LEADER_REACHES_ONE -> atAppend(request, _ -> cutOff(cluster.leaderSlot(), node));
+      case NODE_DIES -> atAppend(request, _ -> kill(node));
       case NODE_IS_WIPED ->
           atAppend(
               request,
-              entry -> undoActions.add(new DamageFault.Wipe(cluster.id(node)).strike(cluster)));
+              _ -> undoActions.add(new DamageFault.Wipe(cluster.id(node)).strike(cluster)));
       case NODE_IS_SLOW ->
           schedule(
               random.nextLong(200 * MILLI),
@@ -265,7 +265,7 @@ final class MembershipChangeScenario {
 
   private void cancel(OperatorRequest request) {
     if (random.nextBoolean()) {
-      atAppend(request, entry -> cancel());
+      atAppend(request, _ -> cancel());
     } else {
       schedule(random.logUniform(MILLI, 500 * MILLI), this::cancel);
     }
@@ -291,8 +291,8 @@ final class MembershipChangeScenario {
           && !cluster.protocol().corruptionBudget().isLost(voter)
           && !durable.isDown()) {
         DiskCopy copy = DiskCopy.of(cluster, slot);
-        request.then(outcome ->
-            schedule(random.logUniform(10 * MILLI, SECOND), () -> restoreCopy(voter, copy)));
+        request.then(
+            _ -> schedule(random.logUniform(10 * MILLI, SECOND), () -> restoreCopy(voter, copy)));
       }
     }
   }

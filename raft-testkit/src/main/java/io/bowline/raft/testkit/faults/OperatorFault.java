@@ -51,7 +51,7 @@ public sealed interface OperatorFault extends Fault {
         if (demotion != null && demotion.isEnded()) {
           promote.run();
         } else if (demotion != null) {
-          demotion.then(outcome -> promote.run());
+          demotion.then(_ -> promote.run());
         }
       };
     }

@@ -39,7 +39,7 @@ final class OutvotedLeaderScenario {
     cluster.network().alterHostMessages((to, sent) -> to == leader ? alterHash(sent) : sent);
     scenario.awaitVerdict();
     return () -> {
-      cluster.network().alterHostMessages((to, sent) -> sent);
+      cluster.network().alterHostMessages((_, sent) -> sent);
       scenario.injector.end();
     };
   }

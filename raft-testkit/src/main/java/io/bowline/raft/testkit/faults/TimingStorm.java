@@ -195,7 +195,7 @@ sealed interface TimingStorm extends Fault {
       // React to the new leader's first message, because polling would let its no-op commit.
       boolean[] stalled = new boolean[1];
       SimulatedNetwork.Observer observer =
-          (from, to, message) -> {
+          (_, _, _) -> {
             if (!stalled[0] && cluster.leaderSlot() != leader) {
               stalled[0] = true;
               injector.schedule(0, () -> stallFollowers(cluster));

@@ -38,7 +38,7 @@ public final class PictureHook implements AroundPropertyHook, AroundTryHook {
     if (first.get() == FirstFailure.NONE_YET
         && result.throwable().orElse(null) instanceof PropertyFailure failed) {
       boolean repeats = failed.repeats();
-      first.update(none -> repeats ? FirstFailure.REPRODUCIBLE : FirstFailure.NOT_REPRODUCIBLE);
+      first.update(_ -> repeats ? FirstFailure.REPRODUCIBLE : FirstFailure.NOT_REPRODUCIBLE);
       if (!repeats) {
         return TryExecutionResult.falsified(failed.asUnrepeatable());
       }

@@ -105,7 +105,7 @@ public final class LinearizabilityChecker<S, I, O> {
   private Map<Object, List<Operation<I, O>>> byKey(List<Operation<I, O>> history) {
     Map<Object, List<Operation<I, O>>> keys = new LinkedHashMap<>();
     for (Operation<I, O> operation : history) {
-      keys.computeIfAbsent(model.key(operation.input()), key -> new ArrayList<>()).add(operation);
+      keys.computeIfAbsent(model.key(operation.input()), _ -> new ArrayList<>()).add(operation);
     }
     return keys;
   }

@@ -81,6 +81,6 @@ public interface Model<S, I, O> {
    * @return by default a predicate that accepts every state
    */
   default Predicate<S> reachable(List<O> outputs) {
-    return state -> true;
+    return _ -> true;
   }
 }

@@ -68,8 +68,7 @@ final class VisitedStateCache<S> {
       words.add(done[i]);
     }
     List<long[]> tried =
-        visited.computeIfAbsent(
-            new CacheKey<>(fullWords, words, state), place -> new ArrayList<>(1));
+        visited.computeIfAbsent(new CacheKey<>(fullWords, words, state), _ -> new ArrayList<>(1));
     for (long[] before : tried) {
       if (isSubset(before, usedUnknown)) {
         return false;

@@ -38,8 +38,7 @@ public final class ExpiredSessionChecks {
     for (ClientRequest request : requests) {
       if (request instanceof ClientRequest.Command command) {
         SessionHeader header = command.session();
-        SessionState session =
-            sessions.computeIfAbsent(header.session(), any -> new SessionState());
+        SessionState session = sessions.computeIfAbsent(header.session(), _ -> new SessionState());
         if (session.expired && header.sequence() > session.maxSequence) {
           throw simulation.failure(
               "SESSION_IS_LEFT",
@@ -47,7 +46,7 @@ public final class ExpiredSessionChecks {
                   + (" in session " + header.session() + " after learning that it had expired"));
         }
         session.maxSequence = Math.max(session.maxSequence, header.sequence());
-        outstanding.computeIfAbsent(connection, any -> new HashMap<>()).put(command.id(), session);
+        outstanding.computeIfAbsent(connection, _ -> new HashMap<>()).put(command.id(), session);
       }
     }
   }

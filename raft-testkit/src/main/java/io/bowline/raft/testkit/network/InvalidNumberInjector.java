@@ -68,7 +68,7 @@ public final class InvalidNumberInjector {
     try {
       return (Message) withField(message, pending.fieldIndex % numbers, pending.value);
       // The message's constructor rejects the invalid value, so deliver the original message.
-    } catch (IllegalArgumentException refused) {
+    } catch (IllegalArgumentException _) {
       return null;
     }
   }

@@ -370,7 +370,7 @@ final class SimulatedConnection {
         throw network
             .simulation()
             .failure("CORRUPT_FRAME", "corrupt entries were decoded without an error: " + read);
-      } catch (IllegalArgumentException seen) {
+      } catch (IllegalArgumentException _) {
         network.simulation().trace().line(network.simulation().now(), -1, "corrupt frame dropped");
       }
     }

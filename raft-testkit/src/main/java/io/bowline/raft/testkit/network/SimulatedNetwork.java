@@ -113,11 +113,11 @@ public final class SimulatedNetwork {
   private final NetworkCounts counts = new NetworkCounts();
   private final InvalidNumberInjector invalidNumbers;
   private NetworkSettings settings;
-  private SendListener sendListener = (group, to, message) -> {};
+  private SendListener sendListener = (_, _, _) -> {};
   private long messages;
   private boolean healed;
   boolean dropsCopies;
-  BiFunction<Integer, Payload, Payload> hostMessageFilter = (to, message) -> message;
+  BiFunction<Integer, Payload, Payload> hostMessageFilter = (_, message) -> message;
 
   final RecordCodec<Envelope> envelopes = RecordCodec.of(Envelope.class);
   final RecordCodec<HandshakeMessage> handshakes = RecordCodec.of(HandshakeMessage.class);
@@ -407,7 +407,7 @@ public final class SimulatedNetwork {
   /** Clears all network faults. */
   public void heal() {
     healed = true;
-    hostMessageFilter = (to, message) -> message;
+    hostMessageFilter = (_, message) -> message;
     invalidNumbers.clear();
     rates.clear();
     for (int slot = 0; slot < holding.length; slot++) {

@@ -110,7 +110,7 @@ public final class RunPicture implements RunObserver {
   @Override
   public void message(long id, long sentNanos, int from, int to, String type, String text) {
     extendTimeline(sentNanos);
-    int known = types.computeIfAbsent(type, t -> types.size());
+    int known = types.computeIfAbsent(type, _ -> types.size());
     Arrow arrow = new Arrow(sentNanos, from, to, known, text);
     inFlight.put(id, arrow);
     arrows.add(arrow);

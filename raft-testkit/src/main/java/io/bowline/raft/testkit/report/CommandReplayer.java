@@ -58,7 +58,7 @@ final class CommandReplayer<C, R> {
       Finding found = first.run(isOneBatch);
       // The second machine starts only now, so that a wall clock has moved on.
       return comparesMachines ? new Pass(list, first).run(isOneBatch) : found;
-    } catch (Exception | Error unusable) {
+    } catch (Exception | Error _) {
       return null; // The model, apply or a codec cannot handle this list, which is another failure.
     }
   }
@@ -181,7 +181,7 @@ final class CommandReplayer<C, R> {
         return null;
       }
       Object key = model.key(request);
-      Object before = modelStates.computeIfAbsent(key, any -> model.initial());
+      Object before = modelStates.computeIfAbsent(key, _ -> model.initial());
       before = requireNonNull(clock.advance(before, timeNanos()));
       Object after = isHidden ? before : model.step(before, request, reply);
       if (after == null) {

@@ -9,7 +9,7 @@ public final class Replays {
 
   /** Runs the replays on this thread, and discards Bowline's log messages meanwhile. */
   public static <T> T silently(Supplier<T> replays) {
-    GuardedLogger.Diversion before = GuardedLogger.divert((level, text) -> {});
+    GuardedLogger.Diversion before = GuardedLogger.divert((_, _) -> {});
     try {
       return replays.get();
     } finally {

@@ -39,7 +39,7 @@ public final class ShrinkTimer implements AutoCloseable {
     thread.interrupt();
     try {
       thread.join();
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }

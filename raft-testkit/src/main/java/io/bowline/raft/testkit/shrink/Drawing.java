@@ -32,7 +32,7 @@ public final class Drawing {
             plan.clients() == 0 ? RunPlan.MAX_CLIENTS : plan.clients());
     try {
       var _ = new SimulatedRun(plan, picture, application).run();
-    } catch (RuntimeException | AssertionError thrown) {
+    } catch (RuntimeException | AssertionError _) {
       // The replayed run is expected to fail. Ignore the exception and draw the events that led up
       // to it.
     }

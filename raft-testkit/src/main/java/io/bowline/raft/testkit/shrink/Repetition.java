@@ -45,7 +45,7 @@ public final class Repetition {
       return seen == null
           ? new Fingerprint("", 0, 0, 0)
           : new Fingerprint(seen.check(), seen.step(), report.hash(), run.appliedHash());
-    } catch (RuntimeException | AssertionError thrown) {
+    } catch (RuntimeException | AssertionError _) {
       return new Fingerprint(CampaignFailure.UNCAUGHT, 0, 0, run.appliedHash());
     }
   }

@@ -54,7 +54,7 @@ public final class Shrinker {
         plan -> ReplayResult.of(plan, application),
         Math.min(maxReplays, MAX_REPLAYS),
         isOutOfTime,
-        progress -> {});
+        _ -> {});
   }
 
   /**
@@ -210,7 +210,7 @@ public final class Shrinker {
         Strike strike = scheduledFaults().get(i);
         Strike shorter =
             new Strike(strike.atNanos(), strike.fault(), strike.lengthNanos() / divisor);
-        if (tryCandidate(replacing(i, old -> shorter), shorter.toString())) {
+        if (tryCandidate(replacing(i, _ -> shorter), shorter.toString())) {
           break;
         }
       }

@@ -37,7 +37,7 @@ public final class TcpProxy implements AutoCloseable {
 
   /** Starts a proxy for the {@code host:port} of a server on this machine. */
   public TcpProxy(String target) throws IOException {
-    this(target, socket -> {});
+    this(target, _ -> {});
   }
 
   /**
@@ -64,7 +64,7 @@ public final class TcpProxy implements AutoCloseable {
       while (writesInProgress > 0) {
         wait();
       }
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }
@@ -130,7 +130,7 @@ public final class TcpProxy implements AutoCloseable {
         accepted.accept(inbound);
         daemon("dial", () -> dial(inbound));
       }
-    } catch (IOException e) {
+    } catch (IOException _) {
       // the listener was closed: no more connections
     }
   }
@@ -146,9 +146,9 @@ public final class TcpProxy implements AutoCloseable {
       outbound.setTcpNoDelay(true);
       daemon("back", () -> pump(outbound, inbound, firstReplyDelay));
       pump(inbound, outbound, Duration.ZERO);
-    } catch (IOException e) {
+    } catch (IOException _) {
       drop(inbound, outbound); // the target is not listening
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }
@@ -171,9 +171,9 @@ public final class TcpProxy implements AutoCloseable {
       // Wait while a partition is being simulated, because a real one also delays the close (TCP
       // FIN).
       awaitRelease(0);
-    } catch (IOException e) {
+    } catch (IOException _) {
       // One side has failed; both sockets are closed below.
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
     drop(from, to);
@@ -222,7 +222,7 @@ public final class TcpProxy implements AutoCloseable {
       sockets.remove(socket);
       try {
         socket.close();
-      } catch (IOException e) {
+      } catch (IOException _) {
         // The socket is being discarded, so a failed close does not matter.
       }
     }

@@ -241,7 +241,7 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
       return List.of(
           ACCOUNT.handledOnView(
               () -> new View(List.of(accounts)),
-              (view, account, cancelled) -> view.accounts().get(account.intValue())),
+              (view, account, _) -> view.accounts().get(account.intValue())),
           MILESTONE.handledBy(milestone -> accounts[(int) (milestone % ACCOUNTS)]));
     }
 

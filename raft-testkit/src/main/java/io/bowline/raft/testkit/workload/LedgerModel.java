@@ -71,13 +71,13 @@ public final class LedgerModel
   @Override
   public Predicate<State> reachable(List<LedgerAnswer> outputs) {
     if (chains == null) {
-      return state -> true;
+      return _ -> true;
     }
     Set<Long> seen = new LinkedHashSet<>();
     outputs.forEach(output -> seen.add(output.chain()));
     List<Long> way = chains.pathThrough(seen);
     if (way == null) {
-      return state -> false;
+      return _ -> false;
     }
     return state -> state.count() >= way.size() || way.get(state.count()) == state.answer().chain();
   }

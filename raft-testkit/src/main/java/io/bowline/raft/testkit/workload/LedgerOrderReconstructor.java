@@ -57,7 +57,7 @@ final class LedgerOrderReconstructor {
         } else {
           long before = LedgerAnswer.chainBefore(output.chain(), serial);
           wanted.add(before);
-          answered.computeIfAbsent(before, chain -> new ArrayList<>()).add(output.chain());
+          answered.computeIfAbsent(before, _ -> new ArrayList<>()).add(output.chain());
         }
       }
     }

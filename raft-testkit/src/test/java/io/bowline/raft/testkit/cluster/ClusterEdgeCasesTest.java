@@ -126,7 +126,7 @@ class ClusterEdgeCasesTest {
     node.userCode().appliesFrom();
     try {
       node.userCode().called(Seam.APPLY);
-    } catch (NoSuchMethodError expected) {
+    } catch (NoSuchMethodError _) {
       assertThat(node.userCode().mayEndTheNode()).isEqualTo(Thrown.ERROR);
     }
     ProcessLifetime life = node.life();

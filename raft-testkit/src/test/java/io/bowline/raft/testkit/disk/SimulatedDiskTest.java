@@ -82,7 +82,7 @@ class SimulatedDiskTest {
     DiskFile file = durableFile();
     file.write(ByteBuffer.allocate(SimulatedFile.PAGE), 0);
     List<Long> contentBytes = new ArrayList<>();
-    machine.watch(path -> true, (written, from, to, bytes) -> contentBytes.add(to - from));
+    machine.watch(_ -> true, (_, from, to, _) -> contentBytes.add(to - from));
 
     write(file, 0, "\0".repeat(SimulatedFile.SECTOR) + "SEAL");
 
@@ -95,7 +95,7 @@ class SimulatedDiskTest {
     DiskFile file = durableFile();
     String text = "vote".repeat(16 * SimulatedFile.SECTOR);
     List<Long> starts = new ArrayList<>();
-    machine.watch(path -> true, (written, from, to, bytes) -> starts.add(from));
+    machine.watch(_ -> true, (_, from, _, _) -> starts.add(from));
     machine.failWrites(1);
     assertThatThrownBy(() -> write(file, 0, text)).isInstanceOf(IOException.class);
     assertThat(read(file, 0, 4)).as("the start of the failed write").isEqualTo("vote");
@@ -185,7 +185,7 @@ class SimulatedDiskTest {
   void incompleteFsyncGuaranteesNothing() throws IOException {
     DiskFile file = durableFile();
     write(file, 0, "before");
-    file.force(failure -> {});
+    file.force(_ -> {});
 
     assertThat(afterPowerCut(0).size()).isZero();
   }
@@ -194,7 +194,7 @@ class SimulatedDiskTest {
   void overwriteDuringFsyncLeavesSyncedContentOnDisk() throws IOException {
     DiskFile file = durableFile();
     write(file, 0, "first");
-    file.force(failure -> {});
+    file.force(_ -> {});
     write(file, 0, "other");
 
     pendingFsyncs.forEach(Runnable::run);

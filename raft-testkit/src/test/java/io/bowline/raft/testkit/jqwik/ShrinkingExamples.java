@@ -76,8 +76,8 @@ final class ShrinkingExamples {
         plan,
         ServiceUnderTest.of(EchoStateMachine::new, Codec.int64(), Codec.int64())
             .asking(commands)
-            .hashedBy(any -> hash.getAsLong())
-            .explainedBy(0L, (last, asked) -> asked, (last, asked) -> Math.min(asked, 4L)));
+            .hashedBy(_ -> hash.getAsLong())
+            .explainedBy(0L, (_, asked) -> asked, (_, asked) -> Math.min(asked, 4L)));
   }
 
   @Pictured
@@ -105,7 +105,7 @@ final class ShrinkingExamples {
           RunPlan.of(1).withNodes(1).withClients(1).withSchedule(FaultSchedule.none()),
           ServiceUnderTest.of(Counted::newMachine, Codec.int64(), Codec.int64())
               .asking(List.of(command))
-              .explainedBy(0L, (last, asked) -> asked, (last, asked) -> 4L));
+              .explainedBy(0L, (_, asked) -> asked, (_, _) -> 4L));
     }
 
     /** Each search ends with one such replay. */
@@ -129,7 +129,7 @@ final class ShrinkingExamples {
           RunPlan.of(1).withNodes(1).withClients(1).withLength(Duration.ofSeconds(1)),
           ServiceUnderTest.of(EchoStateMachine::new, Codec.int64(), Codec.int64())
               .asking(List.of(command))
-              .endingWith(end -> {
+              .endingWith(_ -> {
                 ENDED_RUNS.incrementAndGet();
                 GuardedLogger.of(Logging.class).warn(null, "a handler threw");
                 throw new AssertionError("planted");
@@ -145,8 +145,8 @@ final class ShrinkingExamples {
       RaftProperty.run(
           RunPlan.of(1).withNodes(1).withClients(1).withSchedule(FaultSchedule.none()),
           ServiceUnderTest.of(EchoStateMachine::new, Codec.int64(), Codec.int64())
-              .asking(random -> next.incrementAndGet())
-              .explainedBy(0L, (last, asked) -> asked, (last, asked) -> Math.min(asked, 4L)));
+              .asking(_ -> next.incrementAndGet())
+              .explainedBy(0L, (_, asked) -> asked, (_, asked) -> Math.min(asked, 4L)));
     }
   }
 

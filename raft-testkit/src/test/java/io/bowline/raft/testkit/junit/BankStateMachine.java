@@ -18,7 +18,7 @@ class BankStateMachine implements StateMachine<Long, Long> {
       Supplier<BankStateMachine> bank) {
     return ServiceUnderTest.<Long, Long, BankStateMachine>of(bank, Codec.int64(), Codec.int64())
         .asking(random -> random.nextLong(1, 100))
-        .querying(random -> 0L);
+        .querying(_ -> 0L);
   }
 
   static ServiceUnderTest<Long, Long, BankStateMachine> service(Supplier<BankStateMachine> bank) {

@@ -59,7 +59,7 @@ final class Examples {
                     hasRestarted = true;
                     return new BankStateMachine.OverCrediting();
                   })
-              .asking((random, serial) -> {
+              .asking((_, serial) -> {
                 hasRestarted &= serial > 1;
                 return hasRestarted ? 10L : 1L;
               }));
@@ -98,7 +98,7 @@ final class Examples {
       cluster.run(
           ServiceUnderTest.of(BankStateMachine.OverCrediting::new, Codec.int64(), Codec.int64())
               .asking(random -> random.nextLong(1, 100))
-              .explainedBy(0L, Long::sum, (before, after, amount) -> before + amount));
+              .explainedBy(0L, Long::sum, (before, _, amount) -> before + amount));
     }
   }
 
@@ -124,7 +124,7 @@ final class Examples {
     void fails(SimCluster cluster) {
       cluster.run(
           BankStateMachine.service(BankStateMachine::new)
-              .endingWith(end -> {
+              .endingWith(_ -> {
                 ENDED_RUNS.incrementAndGet();
                 GuardedLogger.of(Logging.class).warn(null, "a handler threw");
                 throw new AssertionError("planted");
@@ -144,7 +144,7 @@ final class Examples {
     void failsBecauseItsWorkloadThrows(SimCluster cluster) {
       cluster.run(
           BankStateMachine.service(BankStateMachine::new)
-              .asking(random -> {
+              .asking(_ -> {
                 throw new IllegalStateException("workload failed");
               }));
     }

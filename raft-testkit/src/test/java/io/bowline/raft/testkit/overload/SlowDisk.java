@@ -41,7 +41,7 @@ final class SlowDisk {
     }
     return proxy(
         StorageProvider.class,
-        (self, method, arguments) -> {
+        (_, method, arguments) -> {
           Object result = method.invoke(memory, arguments);
           return result instanceof RaftStorage storage ? delayAppends(storage, process) : result;
         });
@@ -55,7 +55,7 @@ final class SlowDisk {
     opened = storage;
     return proxy(
         RaftStorage.class,
-        (self, method, arguments) -> {
+        (_, method, arguments) -> {
           if (!method.getName().equals("append")) {
             return method.invoke(storage, arguments);
           }

@@ -91,8 +91,8 @@ class CommandReportTest {
 
   private static ServiceUnderTest<Long, Long, Counter> counter(Supplier<Counter> machine) {
     return ServiceUnderTest.of(machine, Codec.int64(), Codec.int64())
-        .asking(random -> 2L)
-        .explainedBy(0L, Long::sum, (total, request) -> total);
+        .asking(_ -> 2L)
+        .explainedBy(0L, Long::sum, (total, _) -> total);
   }
 
   private static Throwable failure(RunPlan plan, Application<?, ?> service) {
@@ -150,7 +150,7 @@ class CommandReportTest {
   void divergingStateGetsAList() {
     AtomicLong shared = new AtomicLong();
 
-    assertThat(head(counter(Counter::new).hashedBy(any -> shared.incrementAndGet())))
+    assertThat(head(counter(Counter::new).hashedBy(_ -> shared.incrementAndGet())))
         .startsWith(
             "STATE_MACHINE_EQUALITY broken with seed 0x1. A new state machine fails after this call:",
             "   0.000s  2 -> 2",
@@ -174,8 +174,8 @@ class CommandReportTest {
   void listEscapesAndShortensTheUsersText() {
     var echo =
         ServiceUnderTest.of(Echo<String>::new, Codec.utf8(), Codec.utf8())
-            .asking(random -> "a\n\033[2J")
-            .explainedBy("", (last, text) -> text, (last, text) -> "b".repeat(9_000));
+            .asking(_ -> "a\n\033[2J")
+            .explainedBy("", (_, text) -> text, (_, _) -> "b".repeat(9_000));
 
     List<String> head = head(echo);
 
@@ -187,16 +187,16 @@ class CommandReportTest {
   void listShowsTheBytesOfAValueWithoutATextOfItsOwn() {
     var echo =
         ServiceUnderTest.of(Echo<byte[]>::new, Codec.bytes(), Codec.bytes())
-            .asking(random -> new byte[] {'k', 0})
-            .holding(any -> assertThat("state").isEmpty());
+            .asking(_ -> new byte[] {'k', 0})
+            .holding(_ -> assertThat("state").isEmpty());
 
     assertThat(head(echo).get(1)).endsWith("bytes 'k\\x00' -> bytes 'k\\x00'");
   }
 
   private static ServiceUnderTest<String, String, Echo<String>> echo(String text, String expected) {
     return ServiceUnderTest.of(Echo<String>::new, Codec.utf8(), Codec.utf8())
-        .asking(random -> text)
-        .explainedBy("", (last, next) -> next, (last, next) -> expected);
+        .asking(_ -> text)
+        .explainedBy("", (_, next) -> next, (_, _) -> expected);
   }
 
   @Test
@@ -214,7 +214,7 @@ class CommandReportTest {
     String text = "\033[2J\n" + "x".repeat(100_000);
     var brokenInvariant =
         echo("a", "a")
-            .holding(any -> {
+            .holding(_ -> {
               throw new AssertionError(text);
             });
 
@@ -241,11 +241,11 @@ class CommandReportTest {
 
   private static List<String> headOfEcho(Function<String, Object> wrap) {
     Codec<Object> codec =
-        Codec.of(any -> Codec.utf8().encode("hunter2"), in -> wrap.apply(Codec.utf8().decode(in)));
+        Codec.of(_ -> Codec.utf8().encode("hunter2"), in -> wrap.apply(Codec.utf8().decode(in)));
     return head(
         ServiceUnderTest.of(Echo<Object>::new, codec, codec)
-            .asking(random -> wrap.apply("hunter2"))
-            .holding(any -> assertThat("state").isEmpty()));
+            .asking(_ -> wrap.apply("hunter2"))
+            .holding(_ -> assertThat("state").isEmpty()));
   }
 
   @Test
@@ -280,8 +280,8 @@ class CommandReportTest {
     var types = List.of(put, size);
     var service =
         ServiceUnderTest.of(Puts::new, Command.codec(types), Reply.codec(types))
-            .asking(random -> put.command(new byte[] {'k'}))
-            .explainedBy(0, (n, any) -> n, (n, any) -> size.reply(1L));
+            .asking(_ -> put.command(new byte[] {'k'}))
+            .explainedBy(0, (n, _) -> n, (_, _) -> size.reply(1L));
 
     assertThat(failure(PLAN, service))
         .hasMessageFindingMatch("\\{put=bytes 'k'} -> bytes 'k'\n +but the model expects 1\n");
@@ -312,14 +312,14 @@ class CommandReportTest {
     class SharesItsIds extends Counter {
       @Override
       long add(CommittedBatch<Long, Long> batch) {
-        return ids.computeIfAbsent(batch.command(), any -> ids.size() + 1L);
+        return ids.computeIfAbsent(batch.command(), _ -> ids.size() + 1L);
       }
     }
 
     var service =
         ServiceUnderTest.of(SharesItsIds::new, Codec.int64(), Codec.int64())
-            .asking(random -> 2L)
-            .explainedBy(1L, (n, a) -> n, (n, a) -> n);
+            .asking(_ -> 2L)
+            .explainedBy(1L, (n, _) -> n, (n, _) -> n);
 
     assertThat(failure(PLAN, service)).hasMessageContainingAll("2 -> 2", "static state");
   }
@@ -411,7 +411,7 @@ class CommandReportTest {
               calls.incrementAndGet();
               return Codec.int64().decode(bytes);
             });
-    var service = ServiceUnderTest.of(Counter::new, counted, counted).asking(random -> 2L);
+    var service = ServiceUnderTest.of(Counter::new, counted, counted).asking(_ -> 2L);
 
     RunReport plain = new SimulatedRun(PLAN, RunObserver.NONE, service).run();
     long plainCalls = calls.getAndSet(0);

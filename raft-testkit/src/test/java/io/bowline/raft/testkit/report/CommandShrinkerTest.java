@@ -65,7 +65,7 @@ class CommandShrinkerTest {
   void removesEveryInnocentCommand() {
     var bug = failsIf(list -> names(list).matches(".*a.*b.*c"));
 
-    assertThat(shrink(bug, "xxaxxxxxxbxxxxxbxxxxxxxc", best -> list(""))).isEqualTo("abc");
+    assertThat(shrink(bug, "xxaxxxxxxbxxxxxbxxxxxxxc", _ -> list(""))).isEqualTo("abc");
   }
 
   @Test
@@ -73,14 +73,14 @@ class CommandShrinkerTest {
     Function<CommandList, Finding> twoBugs =
         list -> finding(list, names(list).matches(".*a.*b") ? "get" : "put", false);
 
-    assertThat(shrink(twoBugs, "xaxxb", best -> list(""))).isEqualTo("ab");
+    assertThat(shrink(twoBugs, "xaxxb", _ -> list(""))).isEqualTo("ab");
   }
 
   @Test
   void rejectsAShorterListInWhichTooManyTimersAreDue() {
     Function<CommandList, Finding> burst = list -> finding(list, "get", !names(list).contains("t"));
 
-    assertThat(shrink(burst, "xxtxx", best -> list(""))).isEqualTo("t");
+    assertThat(shrink(burst, "xxtxx", _ -> list(""))).isEqualTo("t");
   }
 
   @Test
@@ -88,16 +88,15 @@ class CommandShrinkerTest {
     // A digit names the ID that so many earlier commands have created.
     var bug = failsIf(list -> names(list).matches("n{9}9|x*nx*1"));
 
-    assertThat(shrink(bug, "nnnnnnnnn9", best -> list(""))).isEqualTo("nnnnnnnnn9");
-    assertThat(shrink(bug, "nnnnnnnnn9", best -> list("xxnx1"))).isEqualTo("n1");
+    assertThat(shrink(bug, "nnnnnnnnn9", _ -> list(""))).isEqualTo("nnnnnnnnn9");
+    assertThat(shrink(bug, "nnnnnnnnn9", _ -> list("xxnx1"))).isEqualTo("n1");
   }
 
   @Test
   void stopsAfterItsBudgetOfCommands() {
     String run = "x".repeat(5_000);
 
-    assertThat(shrink(failsIf(list -> list.size() == 5_000), run, best -> list("xxx")))
-        .isEqualTo(run);
+    assertThat(shrink(failsIf(list -> list.size() == 5_000), run, _ -> list("xxx"))).isEqualTo(run);
     assertThat(replayedCommands).isLessThan(2L * (CommandShrinker.BUDGET + run.length()));
   }
 

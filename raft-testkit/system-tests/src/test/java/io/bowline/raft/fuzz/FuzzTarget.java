@@ -20,7 +20,7 @@ public interface FuzzTarget {
   static void allowIoException(Parse parse) throws Exception {
     try {
       parse.run();
-    } catch (IOException expected) {
+    } catch (IOException _) {
       // The parser has refused the input.
     }
   }

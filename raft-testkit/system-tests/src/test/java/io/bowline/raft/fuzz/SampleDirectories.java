@@ -208,7 +208,7 @@ final class SampleDirectories {
   private static void readArchive(Disk disk, Path path) throws Exception {
     List<Archive> found = Archive.find(disk, path);
     Archive archive = found.get(0);
-    allowIoException(() -> new ArchiveVerifier(archive).verify(done -> {}));
+    allowIoException(() -> new ArchiveVerifier(archive).verify(_ -> {}));
     for (long millis = 0; millis <= 5_000; millis += 1_000) {
       Instant time = Instant.ofEpochMilli(millis);
       allowIoException(() -> ArchiveSearch.locate(found, time));
@@ -228,7 +228,7 @@ final class SampleDirectories {
   private static void restore(Disk disk, Path archive, Archive.Target target) throws Exception {
     long last = target.last().index();
     try (Restoration plan = Restoration.fromArchive(disk, archive, target.backup().file(), last)) {
-      plan.writeTo(newDisk(), ROOT, RESTORED, new SplittableRandom(1), (step, done) -> {});
+      plan.writeTo(newDisk(), ROOT, RESTORED, new SplittableRandom(1), (_, _) -> {});
     }
   }
 
@@ -244,7 +244,7 @@ final class SampleDirectories {
             .getDeclaredConstructors()[0];
     constructor.setAccessible(true);
     LogStore logs =
-        (LogStore) constructor.newInstance(disk, new Prng(1), (Consumer<String>) line -> {});
+        (LogStore) constructor.newInstance(disk, new Prng(1), (Consumer<String>) _ -> {});
     Directory directory = new Directory(CLUSTER, NODE, "host:1", null, path.toString(), null);
     try {
       allowIoException(() ->
@@ -310,7 +310,7 @@ final class SampleDirectories {
 
   private static void readSnapshot(SnapshotFiles snapshots, EntryId last) throws Exception {
     try (SnapshotReader reader = snapshots.open(last, SnapshotPace.FREE)) {
-      allowIoException(() -> BackupFormat.write(reader, bytes -> {}));
+      allowIoException(() -> BackupFormat.write(reader, _ -> {}));
       SessionTable.restore(reader.meta().membership().membership().settings(), reader.sessions());
       reader.state().transferTo(OutputStream.nullOutputStream());
     }
@@ -341,8 +341,7 @@ final class SampleDirectories {
     Files.write(legacyRoot.resolve(file), content);
     try {
       allowIoException(() ->
-          Migration.plan(old, path -> {})
-              .writeTo(newDisk(), ROOT, new SplittableRandom(1), count -> {}));
+          Migration.plan(old, _ -> {}).writeTo(newDisk(), ROOT, new SplittableRandom(1), _ -> {}));
     } finally {
       Files.write(legacyRoot.resolve(file), files.get(file));
     }

@@ -56,7 +56,7 @@ final class SessionTarget implements FuzzTarget {
         records.add(StateRecord.put(part(in), part(in)));
       }
       SessionTable.load(GroupSettings.defaults(), records, new SessionRecords());
-    } catch (IllegalArgumentException expected) {
+    } catch (IllegalArgumentException _) {
       // The records are refused.
     }
   }

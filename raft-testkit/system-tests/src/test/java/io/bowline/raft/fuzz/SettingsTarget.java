@@ -37,7 +37,7 @@ final class SettingsTarget implements FuzzTarget {
     Files.write(file, input);
     try {
       RaftSettings.load(file);
-    } catch (IOException | ConfigException expected) {
+    } catch (IOException | ConfigException _) {
       // The settings are refused.
     }
   }

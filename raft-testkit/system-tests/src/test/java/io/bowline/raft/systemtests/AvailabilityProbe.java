@@ -31,7 +31,7 @@ final class AvailabilityProbe implements AutoCloseable {
     var _ =
         client
             .submit(new Command(COUNTER, 1))
-            .whenComplete((outcome, failure) -> {
+            .whenComplete((outcome, _) -> {
               if (outcome != null) {
                 pendingCall.complete(outcome);
               }

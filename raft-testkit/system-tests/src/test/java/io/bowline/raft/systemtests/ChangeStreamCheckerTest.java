@@ -19,7 +19,7 @@ class ChangeStreamCheckerTest {
   private static final Version EXPIRY = new Version(2, "leases/a", null);
 
   private long nowNanos;
-  private final ChangeStreamChecker checker = new ChangeStreamChecker(() -> nowNanos, check -> {});
+  private final ChangeStreamChecker checker = new ChangeStreamChecker(() -> nowNanos, _ -> {});
 
   @BeforeEach
   void submit() {

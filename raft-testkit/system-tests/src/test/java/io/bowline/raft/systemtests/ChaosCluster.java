@@ -65,7 +65,7 @@ final class ChaosCluster implements AutoCloseable {
    * @param network the network, which is closed with the cluster
    */
   ChaosCluster(String name, String disk, Network network) throws IOException {
-    this(name, disk, network, node -> List.of());
+    this(name, disk, network, _ -> List.of());
     nodes.startAll();
     awaitConverged();
   }
@@ -105,7 +105,7 @@ final class ChaosCluster implements AutoCloseable {
   static ChaosCluster throttled(String name, String... options) throws IOException {
     List<String> all = new ArrayList<>(List.of("apply=go", "start=either"));
     all.addAll(List.of(options));
-    return new ChaosCluster(name, "real", new ProxyNetwork(SIZE), node -> all);
+    return new ChaosCluster(name, "real", new ProxyNetwork(SIZE), _ -> all);
   }
 
   /** Overrides options for the nodes that start after this call. */

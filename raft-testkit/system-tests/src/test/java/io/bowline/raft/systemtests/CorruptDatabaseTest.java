@@ -48,7 +48,7 @@ class CorruptDatabaseTest {
   private void start(String name, int size, long scrubRate) throws IOException {
     List<String> options = List.of("scrub=" + scrubRate, "-Djava.io.tmpdir=" + nativeLibraries);
     cluster =
-        new ChaosCluster(name, DatabaseHost.class, "real", new ProxyNetwork(size), node -> options);
+        new ChaosCluster(name, DatabaseHost.class, "real", new ProxyNetwork(size), _ -> options);
     client = openClient(TIMEOUT);
     cluster.nodes.startAll();
     cluster.nodes.awaitLeader(TIMEOUT);

@@ -94,7 +94,7 @@ class CustomDatabaseDisasterTest {
       for (StateRecord change : changes) {
         byte[] value = change.value();
         values.compute(
-            HEX.formatHex(change.key()), (key, old) -> value == null ? null : HEX.formatHex(value));
+            HEX.formatHex(change.key()), (_, _) -> value == null ? null : HEX.formatHex(value));
       }
       try (OutputStream out = Files.newOutputStream(file)) {
         values.store(out, "written at " + System.nanoTime());

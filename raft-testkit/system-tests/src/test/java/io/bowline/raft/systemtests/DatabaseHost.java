@@ -62,7 +62,7 @@ final class DatabaseHost implements RaftListener {
       RocksService.withoutSafeguards()
           .config(RocksConfig.defaults().withMemoryBytes(4 << 20))
           .command(PUT, DatabaseHost::putDocument)
-          .command(VISIT, (padding, tx) -> tx.merge(VISITS, "all", 1L, Long::sum))
+          .command(VISIT, (_, tx) -> tx.merge(VISITS, "all", 1L, Long::sum))
           .lookup(SIZE, (view, key) -> (long) view.get(DOCUMENTS, key).orElseThrow().length);
 
   private final AtomicInteger restores = new AtomicInteger();

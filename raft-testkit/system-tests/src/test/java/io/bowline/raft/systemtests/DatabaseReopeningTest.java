@@ -119,8 +119,7 @@ class DatabaseReopeningTest {
               .listener(this);
       if (usesHostDirectory) {
         Path log = root.resolve(id + "-log");
-        group.storage(
-            host.directory(log, StorageOptions.defaults(), (on, any) -> group).place(GROUP));
+        group.storage(host.directory(log, StorageOptions.defaults(), (_, _) -> group).place(GROUP));
       }
       return group;
     }
@@ -385,7 +384,7 @@ class DatabaseReopeningTest {
             return logged.indexOf("Too many open files") >= 0;
           });
       return true;
-    } catch (ConditionTimeoutException e) {
+    } catch (ConditionTimeoutException _) {
       return false;
     } finally {
       shell.getOutputStream().close();

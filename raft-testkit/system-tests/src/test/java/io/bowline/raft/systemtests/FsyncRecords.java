@@ -31,7 +31,7 @@ final class FsyncRecords {
       long last = Long.parseLong(run.substring(dash + 1));
       for (long index = Long.parseLong(run.substring(colon + 1, dash)); index <= last; index++) {
         nanosByIndexAndTerm
-            .computeIfAbsent(index, none -> new HashMap<>(2))
+            .computeIfAbsent(index, _ -> new HashMap<>(2))
             .merge(term, nanos, Math::min);
       }
     }

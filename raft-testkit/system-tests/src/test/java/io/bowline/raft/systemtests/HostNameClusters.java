@@ -31,7 +31,7 @@ final class HostNameClusters {
         name + ttlSeconds,
         "real",
         network,
-        node -> {
+        _ -> {
           List<String> options = new ArrayList<>();
           options.add("nodes=n1=" + address(0) + ",n2=" + address(1) + ",n3=" + address(2));
           options.add("listen=0.0.0.0:" + NamespaceNetwork.PORT);

@@ -53,7 +53,7 @@ class IdleConnectionTest {
   private static int runIdleCluster(String name, Duration idleTimeout) throws Exception {
     List<String> options = List.of("heartbeat=5000", "election=25000", "-Dbowline.log=INFO");
     try (NamespaceNetwork network = new NamespaceNetwork(ChaosCluster.SIZE);
-        ChaosCluster cluster = new ChaosCluster(name, "real", network, node -> options)) {
+        ChaosCluster cluster = new ChaosCluster(name, "real", network, _ -> options)) {
       cluster.nodes.startAll();
       // Allow minutes, because this test's election timeout is 25 s.
       cluster.nodes.awaitLeader(Duration.ofMinutes(4));

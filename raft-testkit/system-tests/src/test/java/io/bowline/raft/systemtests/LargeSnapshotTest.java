@@ -84,8 +84,7 @@ class LargeSnapshotTest {
         .as("free bytes on the disk")
         .isGreaterThan(REQUIRED_FREE_BYTES);
     ProxyNetwork network = new ProxyNetwork(ChaosCluster.SIZE);
-    try (ChaosCluster cluster =
-        new ChaosCluster("large-snapshot", "real", network, node -> OPTIONS)) {
+    try (ChaosCluster cluster = new ChaosCluster("large-snapshot", "real", network, _ -> OPTIONS)) {
       cluster.nodes.startAll();
       cluster.awaitConverged();
       try (OpenLoopWorkload writes = OpenLoopWorkload.recording(network.addresses(), 2_000)) {

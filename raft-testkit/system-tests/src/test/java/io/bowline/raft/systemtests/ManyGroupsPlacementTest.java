@@ -170,7 +170,7 @@ class ManyGroupsPlacementTest {
             StorageOptions.defaults(),
             ManyGroupsPlacementTest::describe);
     describe(host, ROOT).storage(data.place(ROOT)).open();
-    assertThat(data.resumeAll(opened -> {}).join().problems()).isEmpty();
+    assertThat(data.resumeAll(_ -> {}).join().problems()).isEmpty();
   }
 
   private static GroupBuilder<String, Long> describe(RaftHost host, GroupId group) {
@@ -186,7 +186,7 @@ class ManyGroupsPlacementTest {
         Proxy.newProxyInstance(
             Transport.class.getClassLoader(),
             new Class<?>[] {Transport.class},
-            (proxy, method, arguments) -> {
+            (_, method, arguments) -> {
               if (method.getName().equals("send")) {
                 active.add((GroupId) arguments[0]);
               }

@@ -123,7 +123,7 @@ final class MetadataArchive implements AutoCloseable {
   private static String hash(RaftNode<?, ?> copy) {
 
     long lastIndex = copy.status().join().lastIndex();
-    return copy.admin().hashState(lastIndex, bytes -> {}).join().orElseThrow().sha256();
+    return copy.admin().hashState(lastIndex, _ -> {}).join().orElseThrow().sha256();
   }
 
   private void verifyRestore(Checkpoint checkpoint) throws IOException, RaftException {

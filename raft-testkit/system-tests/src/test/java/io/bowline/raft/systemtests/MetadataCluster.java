@@ -197,7 +197,7 @@ final class MetadataCluster implements AutoCloseable {
     listed = hosts.stream().sorted().toList();
     monitor.print("  listing " + names(listed));
     for (String group : groups) {
-      possibleVoters.computeIfAbsent(group, any -> new HashSet<>()).add(votersOf(group));
+      possibleVoters.computeIfAbsent(group, _ -> new HashSet<>()).add(votersOf(group));
     }
     incarnations
         .keySet()

@@ -249,8 +249,7 @@ final class MetadataFaults {
     monitor.await(
         goal,
         () -> {
-          Optional<String> obstacle =
-              condition.obstacle().filter(any -> cluster.hasMajority(group));
+          Optional<String> obstacle = condition.obstacle().filter(_ -> cluster.hasMajority(group));
           if (obstacle.isPresent()) {
             growLog(group);
           }
@@ -299,7 +298,7 @@ final class MetadataFaults {
                   cluster.network.delayTraffic(TRAFFIC_DELAY);
                   Thread.sleep(TRAFFIC_DELAY.toMillis() / 10);
                 }
-              } catch (InterruptedException e) {
+              } catch (InterruptedException _) {
                 Thread.currentThread().interrupt(); // The fault has ended.
               }
             });
@@ -499,7 +498,7 @@ final class MetadataFaults {
       file.force(false);
       monitor.print(
           "  flipped a bit at byte " + offset + " of " + cluster.directory().relativize(path));
-    } catch (NoSuchFileException e) {
+    } catch (NoSuchFileException _) {
       monitor.print("  the host has just deleted " + path);
     }
   }

@@ -148,7 +148,7 @@ final class MetadataHost {
   }
 
   public static void main(String[] args) throws IOException, RaftException {
-    Thread.setDefaultUncaughtExceptionHandler((thread, failure) -> {
+    Thread.setDefaultUncaughtExceptionHandler((_, failure) -> {
       failure.printStackTrace();
       Runtime.getRuntime().halt(1);
     });
@@ -190,7 +190,7 @@ final class MetadataHost {
     try {
       directory = host.directory(hostDirectory(data), options, factory);
       factory.describe(host, root).storage(directory.place(root)).open();
-      GroupsOutcome<GroupId> opened = directory.resumeAll(count -> {}).join();
+      GroupsOutcome<GroupId> opened = directory.resumeAll(_ -> {}).join();
       if (!opened.isDone()) {
         throw new IllegalStateException("groups did not open: " + opened.problems());
       }
@@ -257,7 +257,7 @@ final class MetadataHost {
         yield reply(outcome instanceof BackupOutcome.Written, outcome);
       }
       case "start-hash" -> {
-        hashes.put(group, admin.hashState(Long.parseLong(arguments.get(0)), bytes -> {}));
+        hashes.put(group, admin.hashState(Long.parseLong(arguments.get(0)), _ -> {}));
         yield OK;
       }
       case "await-hash" -> {
@@ -405,7 +405,7 @@ final class MetadataHost {
     @Override
     public GroupBuilder<?, ?> describe(RaftHost owner, GroupId group) {
       // A slow sink makes the publisher record its progress once for several changes.
-      MetadataPublisher publisher = new MetadataPublisher((changes, token) -> Thread.sleep(500));
+      MetadataPublisher publisher = new MetadataPublisher((_, _) -> Thread.sleep(500));
       return owner
           .group(group, databases.computeIfAbsent(group, this::openDatabase))
           .commands(MetadataApi.COMMANDS)

@@ -328,8 +328,7 @@ final class MetadataWorkload implements AutoCloseable {
         && refused.refusal() instanceof Refusal.Invalid) {
       throw new AssertionError("a valid request was refused: " + refused);
     }
-    monitor.count(
-        calls + outcome.fold(reply -> " answered", refusal -> " refused", reason -> " unknown"));
+    monitor.count(calls + outcome.fold(_ -> " answered", _ -> " refused", _ -> " unknown"));
     return outcome;
   }
 

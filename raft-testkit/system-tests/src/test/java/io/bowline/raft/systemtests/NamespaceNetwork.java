@@ -66,7 +66,7 @@ final class NamespaceNetwork implements Network {
     try {
       return execute("ip netns add bowline-probe") == 0
           && execute("ip netns delete bowline-probe") == 0;
-    } catch (IOException e) {
+    } catch (IOException _) {
       return false; // the ip command is not installed
     }
   }

@@ -95,7 +95,7 @@ class OversizedRequestTest {
           .scan(LIST, (view, limit) -> (long) view.scan(ROWS).limit(limit).toList().size())
           .scan(
               EXPORT,
-              (view, count) ->
+              (_, count) ->
                   Collections.nCopies(count.intValue(), "x".repeat(1_000)).toArray(String[]::new))
           .lookup(DEPTH, OversizedRequestTest::depth);
 

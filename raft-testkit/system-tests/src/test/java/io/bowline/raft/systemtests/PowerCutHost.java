@@ -113,7 +113,7 @@ final class PowerCutHost {
         Proxy.newProxyInstance(
             PowerCutHost.class.getClassLoader(),
             RocksStateMachine.class.getInterfaces(),
-            (proxy, method, arguments) ->
+            (_, method, arguments) ->
                 method.getName().equals("beginSync") ? noSync : method.invoke(state, arguments));
   }
 

@@ -55,7 +55,7 @@ class ReadinessProbeTest {
       for (String address : network.addresses()) {
         channels.add(
             Grpc.newChannelBuilder("dns:///" + address, InsecureChannelCredentials.create())
-                .proxyDetector(target -> null)
+                .proxyDetector(_ -> null)
                 .build());
       }
     }
@@ -69,7 +69,7 @@ class ReadinessProbeTest {
                 .check(HealthCheckRequest.newBuilder().setService(service).build())
                 .getStatus()
             == ServingStatus.SERVING;
-      } catch (StatusRuntimeException e) {
+      } catch (StatusRuntimeException _) {
         return false; // the node is down or has not opened the group
       }
     }

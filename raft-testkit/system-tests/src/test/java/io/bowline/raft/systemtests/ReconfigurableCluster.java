@@ -29,7 +29,7 @@ final class ReconfigurableCluster implements AutoCloseable {
     Path directory = Path.of("target", "changing", name);
     ProcessCluster.wipe(directory);
     this.flags = flags;
-    this.nodes = new ProcessCluster(directory, MAX_NODES, (cluster, number) -> command(number));
+    this.nodes = new ProcessCluster(directory, MAX_NODES, (_, number) -> command(number));
     this.addresses = new ArrayList<>(nodes.addresses());
   }
 

@@ -126,7 +126,7 @@ final class ReleaseHost {
               .config(RaftConfig.builder().electionTimeout(Duration.ofSeconds(3)).build())
               .directory(arguments.data())
               .open();
-      ParentLink.serve(line -> state.get().inspect(ReleaseHost::countRows));
+      ParentLink.serve(_ -> state.get().inspect(ReleaseHost::countRows));
     }
   }
 }

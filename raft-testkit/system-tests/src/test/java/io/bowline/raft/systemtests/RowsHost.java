@@ -79,7 +79,7 @@ final class RowsHost {
               .config(RaftConfig.builder().electionTimeout(Duration.ofSeconds(3)).build())
               .directory(arguments.data())
               .open();
-      ParentLink.serve(line -> "leads=" + node.isLeader());
+      ParentLink.serve(_ -> "leads=" + node.isLeader());
     }
   }
 }

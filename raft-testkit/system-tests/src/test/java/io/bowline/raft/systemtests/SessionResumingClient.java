@@ -42,7 +42,7 @@ final class SessionResumingClient {
         retryUntilDone(
             addresses,
             client -> awaitReply(client.add(header, ChaosNode.CRASH_TRIGGER, 7, TIMEOUT)));
-    ParentLink.serve(request -> "value=" + SingleNodeClient.value(added));
+    ParentLink.serve(_ -> "value=" + SingleNodeClient.value(added));
   }
 
   /** Tries the nodes in round-robin order until the request succeeds. */

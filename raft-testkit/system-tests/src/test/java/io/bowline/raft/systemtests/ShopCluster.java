@@ -155,7 +155,7 @@ final class ShopCluster implements AutoCloseable {
       Factory factory = new Factory(Files.createDirectories(home.resolve("db")), snapshots);
       HostDirectory log = host.directory(home.resolve("log"), StorageOptions.defaults(), factory);
       roots.put(node, factory.describe(host, ROOT).storage(log.place(ROOT)).open());
-      assertThat(log.resumeAll(opened -> {}).join().isDone()).isTrue();
+      assertThat(log.resumeAll(_ -> {}).join().isDone()).isTrue();
     } else {
       GroupBuilder<?, ?> group = host.group(ROOT, SERVICE).config(CONFIG).snapshots(snapshots);
       roots.put(node, group.directory(home).storageOptions(STORAGE).open());

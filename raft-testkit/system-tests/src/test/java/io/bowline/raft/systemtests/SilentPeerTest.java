@@ -56,7 +56,7 @@ class SilentPeerTest {
 
   @Test
   void peerUnreachableAtStartupDoesNotAffectOthers() throws Exception {
-    restartWithUnreachablePeer(network -> {});
+    restartWithUnreachablePeer(_ -> {});
   }
 
   @Test

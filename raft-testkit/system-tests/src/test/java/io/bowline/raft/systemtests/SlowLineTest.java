@@ -87,7 +87,7 @@ class SlowLineTest {
   private Report catchUp(String how, List<String> options) throws Exception {
     // Use TCP Reno, which fills the network queue unless the leader limits its own sending.
     network.congestionControl("reno");
-    try (ChaosCluster cluster = new ChaosCluster("slow-line", "real", network, node -> options);
+    try (ChaosCluster cluster = new ChaosCluster("slow-line", "real", network, _ -> options);
         RaftClient<Command, List<Count>> client = client()) {
       cluster.nodes.startAll();
       cluster.awaitConverged();

@@ -42,7 +42,7 @@ class SnapshotCatchUpTest {
   private static long receivedBytes(ChaosCluster cluster, int node) {
     try {
       return Files.size(file(cluster, node, "snapshots/received.tmp"));
-    } catch (IOException e) {
+    } catch (IOException _) {
       return 0;
     }
   }
@@ -78,7 +78,7 @@ class SnapshotCatchUpTest {
     List<String> options =
         List.of("snapshots=200000", "speed=" + (16 << 20), "padding=" + STATE_BYTES);
     try (ChaosCluster cluster =
-        new ChaosCluster("snapshot-catch-up", "real", network, node -> options)) {
+        new ChaosCluster("snapshot-catch-up", "real", network, _ -> options)) {
       cluster.nodes.startAll();
       cluster.awaitConverged();
       CounterHistory history = new CounterHistory();

@@ -75,7 +75,7 @@ final class StressLoadGenerator implements AutoCloseable {
     peakPending.accumulateAndGet(number - ended.get(), Math::max);
     long startNanos = System.nanoTime();
     return node.propose(add)
-        .whenComplete((outcome, failure) -> {
+        .whenComplete((outcome, _) -> {
           ended.incrementAndGet();
           if (System.nanoTime() - startNanos > timeoutNanos + SLACK_NANOS) {
             late.incrementAndGet();

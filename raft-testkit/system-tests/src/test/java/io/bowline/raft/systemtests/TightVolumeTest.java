@@ -100,7 +100,7 @@ class TightVolumeTest {
     List<String> options = List.of("scrub=" + (2 << 20), "-Djava.io.tmpdir=" + scratch);
     cluster =
         new ChaosCluster(
-            "tight-" + freeStates, DatabaseHost.class, "real", new ProxyNetwork(3), n -> options);
+            "tight-" + freeStates, DatabaseHost.class, "real", new ProxyNetwork(3), _ -> options);
     for (int node = 0; node < 3; node++) {
       String volume = Files.createDirectories(cluster.nodes.data(node)).toString();
       assertThat(FullVolumeTest.run("mount", "-t", "tmpfs", "-o", "size=1g", "none", volume))

@@ -72,7 +72,7 @@ class UndoCommandTest {
     startCluster();
     startArchiver();
     RaftClient<?, ?> client = openClient();
-    IntStream.range(0, OUTSTANDING_WRITES).forEach(writer -> writeUntilStopped(client));
+    IntStream.range(0, OUTSTANDING_WRITES).forEach(_ -> writeUntilStopped(client));
     awaitBackupAt(1);
     keepWriting();
 
@@ -106,7 +106,7 @@ class UndoCommandTest {
     assertThat(bowline("archive", "verify", archive.toString())).doesNotContain("(gap)");
 
     Set<Long> rewound = restore("--until", beforeDelete.toString());
-    assertThat(missing(rewound, key -> true, beforeDelete.minusSeconds(1), beforeDelete)).isEmpty();
+    assertThat(missing(rewound, _ -> true, beforeDelete.minusSeconds(1), beforeDelete)).isEmpty();
     assertThat(rewound).noneMatch(key -> submitted.get(key).isAfter(beforeDelete));
 
     loseAllVolumes();
@@ -192,7 +192,7 @@ class UndoCommandTest {
         client
             .submit(RowsHost.ADD, key)
             .thenAcceptAsync(outcome -> {
-              outcome.ifCommitted(count -> acknowledged.put(key, Instant.now()));
+              outcome.ifCommitted(_ -> acknowledged.put(key, Instant.now()));
               if (isLoaded) {
                 writeUntilStopped(client);
               }

@@ -40,8 +40,7 @@ class UnpluggedLeaderFailoverTest {
     assumeTrue(NamespaceNetwork.isSupported(), "needs root and iproute2");
     NamespaceNetwork network = new NamespaceNetwork(ChaosCluster.SIZE);
     List<Duration> gaps = new ArrayList<>();
-    try (ChaosCluster cluster =
-            new ChaosCluster("vanished-leader", "real", network, node -> FLAGS);
+    try (ChaosCluster cluster = new ChaosCluster("vanished-leader", "real", network, _ -> FLAGS);
         OpenLoopWorkload load = new OpenLoopWorkload(network.addresses())) {
       cluster.nodes.startAll();
       cluster.awaitConverged();

@@ -47,7 +47,7 @@ public final class Units {
         part.region(part.end(), value.length());
       } while (part.regionStart() < value.length());
       return Duration.ofNanos(nanos.toBigInteger().longValueExact());
-    } catch (DateTimeParseException | ArithmeticException e) {
+    } catch (DateTimeParseException | ArithmeticException _) {
       throw notADuration(text);
     }
   }
@@ -83,7 +83,7 @@ public final class Units {
       long unit = 1024L << (10 * SIZE_PREFIXES.indexOf(scaled.group(2)));
       BigDecimal bytes = new BigDecimal(scaled.group(1)).multiply(BigDecimal.valueOf(unit));
       return bytes.toBigInteger().longValueExact();
-    } catch (IllegalArgumentException | ArithmeticException e) {
+    } catch (IllegalArgumentException | ArithmeticException _) {
       throw invalid(text, "size: use bytes or a unit, such as 4096, 256KiB, 64MiB or 1.5GiB");
     }
   }
@@ -96,7 +96,7 @@ public final class Units {
     }
     try {
       return Long.parseLong(value.replaceAll("[,_]", ""));
-    } catch (NumberFormatException e) {
+    } catch (NumberFormatException _) {
       throw invalid(text, "count: the maximum is " + Long.MAX_VALUE);
     }
   }

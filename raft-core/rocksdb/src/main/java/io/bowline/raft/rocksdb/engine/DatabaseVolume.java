@@ -116,7 +116,7 @@ final class DatabaseVolume {
           .equals(Files.getAttribute(directory, "unix:dev"))) {
         return 0;
       }
-    } catch (IOException | UnsupportedOperationException e) {
+    } catch (IOException | UnsupportedOperationException _) {
       // Assume the usual layout, which has one volume.
     }
     return MARGIN_BYTES + unflushedBytes + mergeBytes;

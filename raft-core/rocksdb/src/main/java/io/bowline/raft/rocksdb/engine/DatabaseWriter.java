@@ -153,7 +153,7 @@ final class DatabaseWriter {
       // Flush while it may still fit. After compression, there may even be room for more.
       try {
         requestFlush(/* waits= */ false);
-      } catch (RocksDBException e) {
+      } catch (RocksDBException _) {
         // RocksDB is stalled or has failed, which the next write will find.
       }
     }

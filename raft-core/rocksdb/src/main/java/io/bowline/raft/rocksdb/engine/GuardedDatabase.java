@@ -213,7 +213,7 @@ final class GuardedDatabase {
     for (ColumnFamilyHandle family : List.of(tables, records)) {
       try {
         database.setOptions(family, options);
-      } catch (RocksDBException e) {
+      } catch (RocksDBException _) {
         // Only the OPTIONS file was not written, or RocksDB has stopped already.
       }
     }

@@ -42,7 +42,7 @@ public final class HeldRows {
     NavigableMap<byte[], Version> shared =
         batches == 0 ? new ConcurrentSkipListMap<>(Arrays::compareUnsigned) : newestVersions;
     changes.forEach(
-        (key, value) -> shared.compute(key, (same, old) -> new Version(batches + 1, value, old)));
+        (key, value) -> shared.compute(key, (_, old) -> new Version(batches + 1, value, old)));
     AtomicLong sharedBytes = batches == 0 ? new AtomicLong() : mapBytes;
     sharedBytes.addAndGet(bytes);
     return new HeldRows(shared, sharedBytes, batches + 1);

@@ -107,7 +107,7 @@ public final class HoldingEngine {
       engine.write(changes, records);
     } else {
       // A codec may return an array that its caller reuses after the batch.
-      changes.replaceAll((key, value) -> value.map(byte[]::clone));
+      changes.replaceAll((_, value) -> value.map(byte[]::clone));
       Batch batch = new Batch(lastIndex.getAsLong(), changes, records);
       held.add(batch);
       heldBytes += batch.bytes;

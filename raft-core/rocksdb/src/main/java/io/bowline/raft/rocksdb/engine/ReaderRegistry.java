@@ -91,7 +91,7 @@ final class ReaderRegistry {
         fill(page, iterator, span.descending, limit);
         return true;
       }
-    } catch (RocksDBException e) {
+    } catch (RocksDBException _) {
       // Rethrowing would pause compactions, for damage that the node has not been told about.
       return false;
     }

@@ -138,7 +138,7 @@ class DatabaseOwnershipTest {
   @Test
   void repeatedHiddenErrorsAreNotCorruption() {
     assertThatThrownBy(
-            () -> DatabaseOwnership.requireBowlineDatabase(directory, (options, path) -> List.of()))
+            () -> DatabaseOwnership.requireBowlineDatabase(directory, (_, _) -> List.of()))
         .isInstanceOfSatisfying(StorageException.class, e -> assertThat(e.retryable()).isTrue());
   }
 }

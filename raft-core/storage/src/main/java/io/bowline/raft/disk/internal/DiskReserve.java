@@ -108,7 +108,7 @@ public final class DiskReserve {
     long margin = copyOnWrite ? COPY_ON_WRITE_MARGIN_BYTES : 0;
     try {
       return disk.usableBytes(directory) >= writeBytes + margin;
-    } catch (IOException e) {
+    } catch (IOException _) {
       return false;
     }
   }

@@ -176,7 +176,7 @@ public final class BootRecords {
     }
     try {
       return decode(in.position(24).limit(end), in.getInt(12), owner);
-    } catch (BufferUnderflowException | IllegalArgumentException malformed) {
+    } catch (BufferUnderflowException | IllegalArgumentException _) {
       return new BootRecords(owner);
     }
   }

@@ -68,7 +68,7 @@ public final class DirectoryLock implements Closeable {
       if (Files.isRegularFile(lock, LinkOption.NOFOLLOW_LINKS)) {
         requireUnlocked(lock);
       }
-    } catch (OverlappingFileLockException e) {
+    } catch (OverlappingFileLockException _) {
       throw held(lock);
     } catch (IOException e) {
       throw StorageException.of("cannot check the lock " + lock, e);

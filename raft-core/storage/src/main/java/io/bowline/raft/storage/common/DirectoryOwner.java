@@ -73,7 +73,7 @@ public final class DirectoryOwner {
         Files.setAttribute(path, "unix:gid", group, NOFOLLOW_LINKS);
         Files.setAttribute(path, "unix:uid", user, NOFOLLOW_LINKS);
       }
-    } catch (IOException | UncheckedIOException ignored) {
+    } catch (IOException | UncheckedIOException _) {
       // A node that cannot read the file names chown as the remedy.
     }
   }
@@ -82,7 +82,7 @@ public final class DirectoryOwner {
   private static Map<String, Object> attributes(Path path) {
     try {
       return Files.readAttributes(path, "unix:uid,gid,nlink", NOFOLLOW_LINKS);
-    } catch (IOException | UnsupportedOperationException e) {
+    } catch (IOException | UnsupportedOperationException _) {
       return Map.of();
     }
   }

@@ -195,7 +195,7 @@ public final class GroupStorageProvider implements StorageProvider {
   private static void closeQuietly(Closeable open) {
     try {
       open.close();
-    } catch (IOException e) {
+    } catch (IOException _) {
       // Ignored: the caller receives the original failure.
     }
   }

@@ -389,7 +389,7 @@ public final class TermVoteFile implements AutoCloseable {
     public Map<GroupId, Long> repair() {
       try {
         slotToRepair = findCorruptSlot();
-      } catch (IOException unreadable) {
+      } catch (IOException _) {
         // The bad sector may be in either slot, so rewrite them in turn.
         unreadableSlot ^= 1;
         slotToRepair = unreadableSlot;

@@ -160,7 +160,7 @@ public final class LogDirectory {
     long commit = Math.max(commitHint, last == null ? 0 : last.block().commit());
     return replay.termIndex().shape().memberships().stream()
         .filter(entry -> entry.id().index() <= commit)
-        .reduce((earlier, later) -> later)
+        .reduce((_, later) -> later)
         .orElse(null);
   }
 

@@ -177,7 +177,7 @@ final class RecoveryScan {
   private long number(String name) throws StorageException {
     try {
       return Long.parseLong(name, 0, 20, 10);
-    } catch (NumberFormatException e) {
+    } catch (NumberFormatException _) {
       throw refused(directory.resolve(name) + " has an invalid segment number");
     }
   }

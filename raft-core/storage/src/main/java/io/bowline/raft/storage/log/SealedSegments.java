@@ -36,7 +36,7 @@ final class SealedSegments {
   private volatile long addedBytes; // updated only by the task that writes the log
   private volatile long removedBytes; // updated only while synchronized on this
   private boolean closed; // guarded by this
-  volatile Consumer<@Nullable String> cleanupListener = error -> {};
+  volatile Consumer<@Nullable String> cleanupListener = _ -> {};
 
   SealedSegments(
       List<Segment> found,
@@ -143,7 +143,7 @@ final class SealedSegments {
               e, "cannot remove a compacted log file; will retry", "directory", spares.directory());
         }
       });
-    } catch (RejectedExecutionException e) {
+    } catch (RejectedExecutionException _) {
       LOG.debug("the host is closing; compacted log files will be removed after the next start");
     }
   }

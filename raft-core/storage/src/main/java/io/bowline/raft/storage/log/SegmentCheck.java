@@ -124,10 +124,10 @@ final class SegmentCheck implements StoredFile {
       if (!segment.header().equals(scan.header())) {
         return false;
       }
-      scan.scan(segment.header(), null, block -> {});
+      scan.scan(segment.header(), null, _ -> {});
       SegmentFooter footer = scan.footer();
       return footer != null && scan.blocks() >= footer.blocks();
-    } catch (NoSuchFileException e) {
+    } catch (NoSuchFileException _) {
       return false;
     }
   }

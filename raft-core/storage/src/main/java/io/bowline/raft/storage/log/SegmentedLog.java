@@ -457,7 +457,7 @@ public final class SegmentedLog {
             preparing.set(false);
           }
         });
-      } catch (RejectedExecutionException e) {
+      } catch (RejectedExecutionException _) {
         // The executor is shutting down. Each write will allocate its own space.
         preparing.set(false);
       }

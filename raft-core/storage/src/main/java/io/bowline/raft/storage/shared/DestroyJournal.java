@@ -100,7 +100,7 @@ public final class DestroyJournal {
 
   /** Notes that the replica has been erased durably. */
   public void confirm(GroupId group) {
-    entries.computeIfPresent(group, (id, entry) -> new Entry(entry.file(), false));
+    entries.computeIfPresent(group, (_, entry) -> new Entry(entry.file(), false));
   }
 
   /** Durably removes the group's entry, if it has one. */

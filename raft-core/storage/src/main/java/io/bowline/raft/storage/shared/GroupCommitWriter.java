@@ -329,7 +329,7 @@ public final class GroupCommitWriter {
     try {
       long durable = failure == null ? durableBlock : 0;
       failure = new StorageException("the directory is closed");
-      completeIf(any -> true, failure);
+      completeIf(_ -> true, failure);
       return durable;
     } finally {
       lock.unlock();
@@ -432,7 +432,7 @@ public final class GroupCommitWriter {
         fsyncBlocking(new BlockHeader(0, segment.lastBlock(), 0, 0, 0));
       }
       if (failure != null) {
-        completeIf(any -> true, failure);
+        completeIf(_ -> true, failure);
         return null;
       }
       if (fromReserve) {
@@ -486,7 +486,7 @@ public final class GroupCommitWriter {
     boolean isFirst = failure == null;
     failure = isFirst ? cause : failure;
     spaceShortage = null;
-    completeIf(any -> true, failure);
+    completeIf(_ -> true, failure);
     if (isFirst) {
       listener.failed(cause);
     }

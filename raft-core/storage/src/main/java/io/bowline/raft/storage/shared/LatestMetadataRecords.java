@@ -68,7 +68,7 @@ public final class LatestMetadataRecords {
             .toList();
     int bytes = keys.stream().mapToInt(key -> bytes(all.get(key))).sum();
     return new PendingWrite(
-        null, bytes, block -> keys.forEach(key -> copy(block, key, segment)), false, any -> {});
+        null, bytes, block -> keys.forEach(key -> copy(block, key, segment)), false, _ -> {});
   }
 
   private synchronized void copy(BlockBuilder block, Key key, long segment) {

@@ -61,7 +61,7 @@ final class PeerBootRecords {
       return null;
     }
     Update update = new Update(of, bootId, isMember);
-    writer.writeBlocking(update.asWrite(any -> {}));
+    writer.writeBlocking(update.asWrite(_ -> {}));
     return update.onDurable();
   }
 

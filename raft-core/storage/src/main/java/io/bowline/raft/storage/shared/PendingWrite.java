@@ -68,7 +68,7 @@ public final class PendingWrite {
 
   /** Returns an empty write that completes once a later block records {@code block} as durable. */
   static PendingWrite proofOf(long block, @Nullable Incarnation owner, Completion done) {
-    PendingWrite proof = new PendingWrite(owner, 0, staging -> {}, true, done);
+    PendingWrite proof = new PendingWrite(owner, 0, _ -> {}, true, done);
     proof.block = block;
     return proof;
   }

@@ -124,6 +124,6 @@ public final class ReplicaIdentities {
             });
     int bytes =
         fenced.values().stream().mapToInt(one -> RecordKind.HEADER_BYTES + one.length).sum();
-    writer.writeBlocking(new PendingWrite(null, bytes, records, true, any -> {}).usingReserve());
+    writer.writeBlocking(new PendingWrite(null, bytes, records, true, _ -> {}).usingReserve());
   }
 }

@@ -205,8 +205,7 @@ final class SegmentCleaner {
         && sealing.compareAndSet(false, true)) {
       // This write needs a later block as proof, and that block starts the next segment.
       writer.writeAsync(
-          new PendingWrite(
-                  null, 0, block -> active.sealEarly(segment), true, any -> sealing.set(false))
+          new PendingWrite(null, 0, _ -> active.sealEarly(segment), true, _ -> sealing.set(false))
               .usingReserve());
     }
   }

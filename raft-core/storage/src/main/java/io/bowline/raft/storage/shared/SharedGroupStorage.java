@@ -64,9 +64,9 @@ final class SharedGroupStorage implements RaftStorage {
   private final Object identityLock = new Object();
 
   private volatile Identity identity;
-  private volatile DiskSpaceListener freeSpaceListener = shortage -> {};
-  private volatile Consumer<IOException> failureListener = cause -> {};
-  volatile Consumer<@Nullable String> cleanupListener = error -> {};
+  private volatile DiskSpaceListener freeSpaceListener = _ -> {};
+  private volatile Consumer<IOException> failureListener = _ -> {};
+  volatile Consumer<@Nullable String> cleanupListener = _ -> {};
   volatile Runnable queueListener = () -> {};
 
   /** The last failure reported, kept for a listener that registers later. */
@@ -117,9 +117,9 @@ final class SharedGroupStorage implements RaftStorage {
     // If the log lacks the snapshot's last entry, discard the log and continue from the snapshot
     // (durability.md rule D-i).
     if (newest != null && !log.contains(newest.last())) {
-      writer.writeForClosedReplica(owner, reset(newest, any -> {}));
+      writer.writeForClosedReplica(owner, reset(newest, _ -> {}));
     } else if (writer.isWriting(owner)) {
-      writer.writeForClosedReplica(owner, new PendingWrite(owner, 0, block -> {}, true, any -> {}));
+      writer.writeForClosedReplica(owner, new PendingWrite(owner, 0, _ -> {}, true, _ -> {}));
     }
   }
 
@@ -135,7 +135,7 @@ final class SharedGroupStorage implements RaftStorage {
     try {
       Identity moved = identity.movedTo(next);
       writer.writeBlocking(
-          metadataWrite(RecordKind.IDENTITY, MetadataCodec.encode(moved), any -> {}));
+          metadataWrite(RecordKind.IDENTITY, MetadataCodec.encode(moved), _ -> {}));
       identity = moved;
     } finally {
       directory.fenceLock.readLock().unlock();
@@ -378,7 +378,7 @@ final class SharedGroupStorage implements RaftStorage {
             log.compacted(before.index());
           };
       writer.writeAsync(
-          new PendingWrite(owner, RecordKind.HEADER_BYTES + begin.length, record, false, any -> {})
+          new PendingWrite(owner, RecordKind.HEADER_BYTES + begin.length, record, false, _ -> {})
               .usingReserve());
     }
   }
@@ -525,9 +525,8 @@ final class SharedGroupStorage implements RaftStorage {
   private void awaitHandshakeWrites() {
     if (handshakeWrites.get() > 0) {
       try {
-        writer.writeForClosedReplica(
-            owner, new PendingWrite(owner, 0, block -> {}, true, any -> {}));
-      } catch (StorageException e) {
+        writer.writeForClosedReplica(owner, new PendingWrite(owner, 0, _ -> {}, true, _ -> {}));
+      } catch (StorageException _) {
         // The earlier writes have ended too, and report their own failures.
       }
     }

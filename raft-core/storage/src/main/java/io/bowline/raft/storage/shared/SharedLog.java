@@ -431,8 +431,7 @@ public final class SharedLog implements AutoCloseable {
               contents.remove(group, log);
             };
         commitWriter.writeForClosedReplica(
-            log.owner,
-            new PendingWrite(log.owner, RecordKind.HEADER_BYTES, record, true, any -> {}));
+            log.owner, new PendingWrite(log.owner, RecordKind.HEADER_BYTES, record, true, _ -> {}));
         removeSnapshots(log.owner.toString());
         cleaner.resume();
       }

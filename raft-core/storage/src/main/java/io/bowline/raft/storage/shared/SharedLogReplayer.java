@@ -67,7 +67,7 @@ final class SharedLogReplayer {
   }
 
   private GroupLogReplayer replayerFor(Incarnation owner) {
-    return groups.computeIfAbsent(owner, any -> new GroupLogReplayer());
+    return groups.computeIfAbsent(owner, _ -> new GroupLogReplayer());
   }
 
   /**

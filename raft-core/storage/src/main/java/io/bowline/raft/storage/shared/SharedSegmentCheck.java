@@ -83,7 +83,7 @@ record SharedSegmentCheck(
     try (DiskFile file = segments.disk.open(segments.path(number + 1))) {
       SegmentHeader next = SegmentHeader.read(file);
       return next == null ? 0 : next.firstBlock() - 1;
-    } catch (NoSuchFileException e) {
+    } catch (NoSuchFileException _) {
       return 0;
     }
   }

@@ -106,8 +106,7 @@ record SharedStorageProvider(SharedLog directory, GroupId group, int application
           contents.add(group, log);
         };
     directory.commitWriter.writeBlocking(
-        new PendingWrite(
-            owner, RecordKind.HEADER_BYTES + identity.length, record, true, any -> {}));
+        new PendingWrite(owner, RecordKind.HEADER_BYTES + identity.length, record, true, _ -> {}));
     try {
       directory.segments.reserve.run(() -> directory.replicaList.add(owner, group));
     } catch (IOException e) {

@@ -138,7 +138,7 @@ public final class BackupFormat {
    */
   public static SnapshotMeta verify(Disk disk, Path backup) throws IOException {
     try (DiskFile file = disk.open(backup)) {
-      unpack(streamOf(file), (bytes, offset) -> {});
+      unpack(streamOf(file), (_, _) -> {});
       SnapshotReader reader = snapshotIn(file);
       reader.verify();
       return reader.meta();

@@ -66,7 +66,7 @@ public final class SnapshotFiles {
   private final Disk disk;
   private final Path directory;
   private final long reserveBytes;
-  private volatile ToLongFunction<Path> databaseReserve = path -> 0;
+  private volatile ToLongFunction<Path> databaseReserve = _ -> 0;
   private volatile @Nullable DiskReserve reserve;
   private final SnapshotReceiver receiver;
   private final ReplicaMarks marks;
@@ -239,7 +239,7 @@ public final class SnapshotFiles {
       try (DiskFile file = disk.open(directory.resolve(name))) {
         SnapshotReader reader = new SnapshotReader(name, file, SnapshotPace.FREE, () -> {});
         metadataOnly.put(name, reader.isMetadataOnly());
-      } catch (IOException e) {
+      } catch (IOException _) {
         return false; // a reader will report the error
       }
     }
@@ -263,7 +263,7 @@ public final class SnapshotFiles {
   public boolean sharesMountWith(Path path) {
     try {
       return disk.isSameMount(directory, path);
-    } catch (IOException unknown) {
+    } catch (IOException _) {
       return false;
     }
   }
@@ -274,7 +274,7 @@ public final class SnapshotFiles {
       disk.createDirectories(directory);
       return Math.max(
           0, disk.usableBytes(directory) - reserveBytes - databaseReserve.applyAsLong(directory));
-    } catch (IOException e) {
+    } catch (IOException _) {
       return 0;
     }
   }
@@ -401,7 +401,7 @@ public final class SnapshotFiles {
   public long bytesOf(EntryId last) {
     try (DiskFile file = disk.open(directory.resolve(name(last)))) {
       return file.size();
-    } catch (IOException e) {
+    } catch (IOException _) {
       return 0;
     }
   }
@@ -580,7 +580,7 @@ public final class SnapshotFiles {
       throws CorruptFileException {
     if (generation == generationAtOpen
         && names.contains(name)
-        && !ids.computeIfAbsent(name, any -> id).equals(id)) {
+        && !ids.computeIfAbsent(name, _ -> id).equals(id)) {
       throw new CorruptFileException(name + " holds a chunk of another snapshot");
     }
   }

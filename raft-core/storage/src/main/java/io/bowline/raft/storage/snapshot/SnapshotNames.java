@@ -34,7 +34,7 @@ public final class SnapshotNames {
     try {
       long term = Long.parseLong(name, DIGITS + 1, 2 * DIGITS + 1, 10);
       return new EntryId(Long.parseLong(name, 0, DIGITS, 10), term);
-    } catch (NumberFormatException e) {
+    } catch (NumberFormatException _) {
       return null; // too large for a long, so not written by this library
     }
   }

@@ -8,7 +8,7 @@ import java.io.IOException;
  */
 public interface SnapshotPace {
   /** A callback that never throttles. */
-  SnapshotPace FREE = bytes -> {};
+  SnapshotPace FREE = _ -> {};
 
   /**
    * Reports that {@code bytes} more were written or read. Called on the thread that does the I/O.

@@ -45,7 +45,7 @@ final class SnapshotReceiver {
       try {
         SnapshotChunkHeader read = SnapshotChunkHeader.decode(chunk, found, offset, new CRC32C());
         return read.id().equals(id) ? read.end() : 0;
-      } catch (IOException e) {
+      } catch (IOException _) {
         return 0; // An invalid chunk is not fatal, because the leader sends it again.
       }
     }
@@ -182,7 +182,7 @@ final class SnapshotReceiver {
     try {
       pace.moved(0);
       return false;
-    } catch (IOException e) {
+    } catch (IOException _) {
       return true;
     }
   }

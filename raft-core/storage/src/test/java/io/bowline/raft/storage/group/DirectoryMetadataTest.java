@@ -67,7 +67,7 @@ class DirectoryMetadataTest {
       try {
         step.run(storage);
         ended = true;
-      } catch (CrashDisk.PowerCut e) {
+      } catch (CrashDisk.PowerCut _) {
         // The simulated power cut is expected. The state that it leaves is checked below.
       }
       for (boolean survives : new boolean[] {true, false}) {
@@ -102,7 +102,7 @@ class DirectoryMetadataTest {
         .containsExactlyInAnyOrder("COMPLETE []", "FRESH []");
     assertThat(
             afterEachCut(
-                storage -> storage.remember(OTHER.incarnation(), new BootId(2, 3), any -> false)))
+                storage -> storage.remember(OTHER.incarnation(), new BootId(2, 3), _ -> false)))
         .containsExactlyInAnyOrder("FRESH []", "FRESH [BootId[counter=2, nonce=3]]");
     assertThat(afterEachCut(storage -> storage.fence("told by n2")))
         .containsExactlyInAnyOrder(DIRECTORY + " is fenced: told by n2", "FRESH []");
@@ -142,7 +142,7 @@ class DirectoryMetadataTest {
   void onlySoleVoterStartsWithoutPeersFile() throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk);
-    storage.remember(OTHER.incarnation(), new BootId(2, 3), any -> false);
+    storage.remember(OTHER.incarnation(), new BootId(2, 3), _ -> false);
     storage.close();
 
     byte[] intact = disk.content(PEERS);
@@ -166,7 +166,7 @@ class DirectoryMetadataTest {
     alone.delete(PEERS);
     RaftStorage again = resume(alone);
     assertThat(again.remembered()).isEmpty();
-    again.remember(OTHER.incarnation(), new BootId(2, 3), any -> false);
+    again.remember(OTHER.incarnation(), new BootId(2, 3), _ -> false);
     again.close();
     assertThat(resume(alone).remembered()).hasSize(1);
   }
@@ -175,8 +175,8 @@ class DirectoryMetadataTest {
   void olderBootIdDoesNotReplaceNewerOne() throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk);
-    storage.remember(OTHER.incarnation(), new BootId(3, 5), any -> false);
-    storage.remember(OTHER.incarnation(), new BootId(2, 4), any -> false);
+    storage.remember(OTHER.incarnation(), new BootId(3, 5), _ -> false);
+    storage.remember(OTHER.incarnation(), new BootId(2, 4), _ -> false);
     storage.close();
 
     assertThat(resume(disk).remembered())
@@ -241,17 +241,16 @@ class DirectoryMetadataTest {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk);
     for (int i = 0; i < PeersFile.MAX_PEERS; i++) {
-      storage.remember(new Incarnation(i, i), new BootId(1, i), any -> false);
+      storage.remember(new Incarnation(i, i), new BootId(1, i), _ -> false);
     }
-    assertThat(storage.remember(new Incarnation(1, 1), new BootId(2, 1), any -> false)).isNull();
+    assertThat(storage.remember(new Incarnation(1, 1), new BootId(2, 1), _ -> false)).isNull();
     assertThat(
             storage.remember(
                 new Incarnation(-1, 1), new BootId(1, 1), new Incarnation(0, 0)::equals))
         .isEqualTo(new Incarnation(2, 2));
-    storage.remember(new Incarnation(7, 7), new BootId(2, 7), any -> false);
+    storage.remember(new Incarnation(7, 7), new BootId(2, 7), _ -> false);
     storage.close();
-    assertThatThrownBy(
-            () -> storage.remember(new Incarnation(7, 7), new BootId(3, 7), any -> false))
+    assertThatThrownBy(() -> storage.remember(new Incarnation(7, 7), new BootId(3, 7), _ -> false))
         .isInstanceOf(StorageException.class);
     assertThatThrownBy(() -> storage.fence("late")).isInstanceOf(StorageException.class);
 

@@ -134,7 +134,7 @@ class CompactionTest {
       try {
         compact(disk);
         throw new AssertionError("expected a power cut before operation " + cut);
-      } catch (CrashDisk.PowerCut e) {
+      } catch (CrashDisk.PowerCut _) {
         for (CrashDisk after : disk.crashStates()) {
           cases++;
           RaftStorage storage = resume(after, SMALL_PACKED);
@@ -211,7 +211,7 @@ class CompactionTest {
       try {
         compactAndAppend(disk, acknowledged);
         throw new AssertionError("expected a power cut before operation " + cut);
-      } catch (CrashDisk.PowerCut e) {
+      } catch (CrashDisk.PowerCut _) {
         for (CrashDisk after : disk.sampleCrashStates(random, 8)) {
           RaftStorage storage = resume(after, SMALL_PACKED);
           assertThat(storage.log().last().index()).isGreaterThanOrEqualTo(acknowledged[0]);
@@ -247,7 +247,7 @@ class CompactionTest {
       disk.cutBefore(cut);
       try {
         resume(disk, SMALL_PACKED);
-      } catch (CrashDisk.PowerCut e) {
+      } catch (CrashDisk.PowerCut _) {
         assertThat(cut).isLessThan(uninterrupted.operations());
       }
       for (CrashDisk after : disk.crashStates()) {

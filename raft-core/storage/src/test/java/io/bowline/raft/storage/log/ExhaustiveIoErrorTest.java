@@ -37,7 +37,7 @@ class ExhaustiveIoErrorTest {
       super(disk);
       before(
           EnumSet.complementOf(EnumSet.of(Operation.LIST, Operation.READ)),
-          call -> {
+          _ -> {
             if (callsLeft-- == 0) {
               hasFailed = true;
               throw new IOException("Input/output error");

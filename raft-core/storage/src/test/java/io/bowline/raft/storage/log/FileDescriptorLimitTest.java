@@ -129,7 +129,7 @@ class FileDescriptorLimitTest {
   private static String linkTarget(Path fd) {
     try {
       return Files.readSymbolicLink(fd).toString();
-    } catch (IOException e) {
+    } catch (IOException _) {
       return ""; // The descriptor was closed after it was listed.
     }
   }

@@ -221,7 +221,7 @@ class LogIoCostTest {
     StorageFixture.append(
         log,
         IntStream.rangeClosed(1, 3_000)
-            .mapToObj(again -> Entries.batch(1, 1, 1, 10))
+            .mapToObj(_ -> Entries.batch(1, 1, 1, 10))
             .toArray(EntryBatch[]::new));
 
     assertThat(ends).isNotEmpty().allMatch(end -> end % (4 * KIB) == 0);

@@ -101,7 +101,7 @@ class RecoveryCrashTest {
     try {
       resume(disk, SMALL);
       return List.of();
-    } catch (CrashDisk.PowerCut e) {
+    } catch (CrashDisk.PowerCut _) {
       List<CrashDisk> all = new ArrayList<>();
       all.add(disk.afterProcessCrash());
       all.add(disk.afterPowerCut(true));

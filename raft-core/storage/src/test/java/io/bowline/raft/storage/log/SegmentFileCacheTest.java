@@ -29,7 +29,7 @@ class SegmentFileCacheTest {
   private static final byte[] CONTENT = Snapshots.content(1, 40_000);
 
   private final CountingDisk disk = new CountingDisk(new CrashDisk());
-  private ReadHook duringRead = bytes -> {};
+  private ReadHook duringRead = _ -> {};
   private int opened;
   private final SegmentFileCache files =
       new SegmentFileCache(
@@ -63,8 +63,8 @@ class SegmentFileCacheTest {
   @Test
   void evictsLeastRecentlyUsedIdleFile() throws IOException {
     duringRead =
-        bytes -> {
-          duringRead = any -> {};
+        _ -> {
+          duringRead = _ -> {};
           for (int i = 1; i <= SegmentFileCache.MAX_OPEN_FILES; i++) {
             read(i);
           }
@@ -81,8 +81,7 @@ class SegmentFileCacheTest {
   @Test
   void fileEvictedDuringReadIsClosedByReader() throws IOException {
     for (ReadHook ends :
-        List.<ReadHook>of(
-            bytes -> files.evict(StorageFixture.segment(0)), bytes -> files.close())) {
+        List.<ReadHook>of(_ -> files.evict(StorageFixture.segment(0)), _ -> files.close())) {
       duringRead =
           bytes -> {
             ends.run(bytes);
@@ -114,7 +113,7 @@ class SegmentFileCacheTest {
   @Test
   void readWithoutProgressEventuallyFails() {
     duringRead =
-        bytes -> {
+        _ -> {
           throw new ClosedChannelException();
         };
 

@@ -61,7 +61,7 @@ class SegmentRemovalTest {
     AtomicBoolean ran = new AtomicBoolean();
     disk.before(
         operation,
-        call -> {
+        _ -> {
           if (!ran.getAndSet(true)) {
             action.run();
           }

@@ -103,7 +103,7 @@ class SparseLogIndexTest {
               bytes,
               0,
               0);
-      index.add(one, block, 0, visitor -> walked.add(bytes));
+      index.add(one, block, 0, _ -> walked.add(bytes));
     }
 
     assertThat(walked).containsExactly(SparseLogIndex.ANCHOR_BYTES + 1);

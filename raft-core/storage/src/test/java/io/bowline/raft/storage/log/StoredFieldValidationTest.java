@@ -152,7 +152,7 @@ class StoredFieldValidationTest {
             List.of(entry(4, 3, FieldCodec.MAX_NUMBER + 1)),
             List.of(entry(4, 3, 400), entry(3, 4, 199)))) {
       long written = disk.written();
-      assertThatThrownBy(() -> storage.append(group, 0, failure -> {}))
+      assertThatThrownBy(() -> storage.append(group, 0, _ -> {}))
           .as(group.toString())
           .isInstanceOf(IllegalArgumentException.class);
       assertThat(disk.written()).isEqualTo(written);

@@ -198,7 +198,7 @@ class TornTailTest {
     disk.cutBefore(disk.operations() + 1); // Cut the power after the next write, before its fsync.
     try {
       append(storage, Entries.batch(2, 1, 1, 30));
-    } catch (CrashDisk.PowerCut e) {
+    } catch (CrashDisk.PowerCut _) {
       CrashDisk killed = disk.afterProcessCrash();
       RaftStorage restarted = resume(killed);
       assertThat(recovered(restarted)).containsExactly("1@1:30", "2@1:30");

@@ -36,7 +36,7 @@ class DiskErrorTest {
     return new InterceptingDisk(new CrashDisk())
         .before(
             Operation.CREATE,
-            call -> {
+            _ -> {
               if (createFailure != null) {
                 throw createFailure;
               }

@@ -83,7 +83,7 @@ class ExhaustiveCrashTest {
       try {
         bootstrap(disk);
         throw new AssertionError("expected a power cut before operation " + cut);
-      } catch (CrashDisk.PowerCut e) {
+      } catch (CrashDisk.PowerCut _) {
         for (CrashDisk after : disk.crashStates()) {
           RaftStorage storage =
               StorageFixture.on(after).exists() ? resume(after) : bootstrap(after);
@@ -145,7 +145,7 @@ class ExhaustiveCrashTest {
       Progress progress = new Progress(before, ballot);
       try {
         workload.run(disk, progress);
-      } catch (CrashDisk.PowerCut e) {
+      } catch (CrashDisk.PowerCut _) {
         assertThat(cut).isLessThan(uninterrupted.operations());
       }
       for (CrashDisk after : disk.crashStates()) {

@@ -71,7 +71,7 @@ class FailingDiskTest {
     return new InterceptingDisk(disk)
         .before(
             Operation.CREATE,
-            call -> {
+            _ -> {
               if (created.incrementAndGet() > creates) {
                 throw new IOException("No space left on device");
               }

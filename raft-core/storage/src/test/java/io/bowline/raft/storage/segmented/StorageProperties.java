@@ -126,11 +126,11 @@ class StorageProperties {
       try {
         append(batches);
         allowed.remove(0);
-      } catch (CrashDisk.PowerCut e) {
+      } catch (CrashDisk.PowerCut _) {
         assertThat(disk.operations()).isPositive();
       }
       Set<CrashDisk.Unsynced> surviving = new HashSet<>(disk.unsynced());
-      surviving.removeIf(item -> random.nextInt(3) == 0);
+      surviving.removeIf(_ -> random.nextInt(3) == 0);
       disk = random.nextBoolean() ? disk.afterPowerCut(surviving) : disk.afterProcessCrash();
       reopen(allowed);
     }

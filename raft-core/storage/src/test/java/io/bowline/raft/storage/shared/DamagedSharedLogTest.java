@@ -171,7 +171,7 @@ class DamagedSharedLogTest extends SharedLogTestBase {
                       file, bytes -> Arrays.fill(bytes, blocks.get(1), blocks.get(2), (byte) 0))),
           "at byte 8192");
       assertRefused(
-          corruptedCopy(segment, (file, blocks) -> change(file, bytes -> bytes[20] ^= 1)),
+          corruptedCopy(segment, (file, _) -> change(file, bytes -> bytes[20] ^= 1)),
           "its header is not intact");
     }
     assertRefused(
@@ -186,7 +186,7 @@ class DamagedSharedLogTest extends SharedLogTestBase {
   void trailingZerosAndStaleBlocksAreIgnored() throws IOException {
     assertStarts(
         corruptedCopy(
-            2, (file, blocks) -> Files.write(file, new byte[1 << 20], StandardOpenOption.APPEND)),
+            2, (file, _) -> Files.write(file, new byte[1 << 20], StandardOpenOption.APPEND)),
         ENTRIES);
     byte[] older = Files.readAllBytes(segments(intact).get(1));
     assertStarts(
@@ -205,7 +205,7 @@ class DamagedSharedLogTest extends SharedLogTestBase {
   void missingSegmentPreventsStart() throws IOException {
     for (int segment = 0; segment < 3; segment++) {
       assertRefused(
-          corruptedCopy(segment, (file, blocks) -> Files.delete(file)),
+          corruptedCopy(segment, (file, _) -> Files.delete(file)),
           "it is missing",
           "segments 1 to 3");
     }
@@ -216,14 +216,14 @@ class DamagedSharedLogTest extends SharedLogTestBase {
     assertRefused(
         corruptedCopy(
             0,
-            (file, blocks) ->
+            (file, _) ->
                 Files.copy(segments(intact).get(1), file, StandardCopyOption.REPLACE_EXISTING)),
         "under another name");
     open(temp.resolve("other"));
     assertRefused(
         corruptedCopy(
             0,
-            (file, blocks) ->
+            (file, _) ->
                 Files.copy(
                     segments(temp.resolve("other")).get(0),
                     file,
@@ -253,12 +253,11 @@ class DamagedSharedLogTest extends SharedLogTestBase {
   @Test
   void missingCorruptOrStaleManifestPreventsStart() throws IOException {
     assertRefused(
-        corruptedCopy(0, (file, blocks) -> Files.delete(file.resolveSibling("../identity"))),
+        corruptedCopy(0, (file, _) -> Files.delete(file.resolveSibling("../identity"))),
         "missing or older");
     assertRefused(
         corruptedCopy(
-            0,
-            (file, blocks) -> change(file.resolveSibling("../identity"), bytes -> bytes[30] ^= 1)),
+            0, (file, _) -> change(file.resolveSibling("../identity"), bytes -> bytes[30] ^= 1)),
         "checksum");
     Path later = copyOf(intact);
     assertStarts(later, ENTRIES);

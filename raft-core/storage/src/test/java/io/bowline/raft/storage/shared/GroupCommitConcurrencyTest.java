@@ -98,8 +98,8 @@ class GroupCommitConcurrencyTest extends SharedLogTestBase {
       replica.rememberAsync(
           StorageFixture.OTHER.incarnation(),
           new BootId(1, 0),
-          any -> true,
-          (evicted, failure) -> stored.complete(failure));
+          _ -> true,
+          (_, failure) -> stored.complete(failure));
       writes.add(stored);
     }
     assertThat(heldThread).succeedsWithin(TIMEOUT);

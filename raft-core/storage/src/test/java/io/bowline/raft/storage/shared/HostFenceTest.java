@@ -48,7 +48,7 @@ class HostFenceTest extends SharedLogTestBase {
     List<RaftStorage> running = List.of(createReplica(log, B), createReplica(log, C));
     List<Boolean> allFenced = new ArrayList<>();
     for (RaftStorage storage : running) {
-      storage.onFailure(cause -> {
+      storage.onFailure(_ -> {
         allFenced.add(running.stream().allMatch(one -> one.identity().fenced()));
         throw new IllegalStateException("broken listener");
       });

@@ -46,7 +46,7 @@ class OvertakenReadTest extends SharedLogTestBase {
     AtomicBoolean ran = new AtomicBoolean();
     disk.before(
         operation,
-        call -> {
+        _ -> {
           if (!ran.getAndSet(true)) {
             storage.compact(compactUpTo);
             while (!background.isEmpty()) {

@@ -82,7 +82,7 @@ class ResourceShortageTest extends SharedLogTestBase {
     var waiting = tryAppend(blocked, 1, 1, 100_000);
     long lastBlock = log.commitWriter.durableBlock();
 
-    other.remember(StorageFixture.OTHER.incarnation(), new BootId(2, 0), any -> true);
+    other.remember(StorageFixture.OTHER.incarnation(), new BootId(2, 0), _ -> true);
 
     assertThat(log.commitWriter.durableBlock()).isGreaterThan(lastBlock);
     assertThat(waiting).isNotDone();
@@ -115,7 +115,7 @@ class ResourceShortageTest extends SharedLogTestBase {
     files.limitTo(files.used());
 
     RaftStorage resumed = provider(layout).resume(CLUSTER, GROUP, NODE, random);
-    resumed.remember(StorageFixture.OTHER.incarnation(), new BootId(2, 0), any -> true);
+    resumed.remember(StorageFixture.OTHER.incarnation(), new BootId(2, 0), _ -> true);
 
     assertThat(StorageFixture.contents(resumed)).isEqualTo(stored);
     assertThat(resumed.remembered()).hasSize(1);
@@ -249,7 +249,7 @@ class ResourceShortageTest extends SharedLogTestBase {
           });
       before(
           Operation.WRITE,
-          call -> {
+          _ -> {
             if (rejectsWrites) {
               throw new IOException("No space left on device");
             }

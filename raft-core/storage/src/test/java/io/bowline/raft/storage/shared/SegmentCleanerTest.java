@@ -248,7 +248,7 @@ class SegmentCleanerTest extends SharedLogTestBase {
     }
     isFull = true;
     flushes = background::add;
-    storage.append(List.of(Entries.batch(last + 1, 1, 1, 60_000)), 0, error -> {});
+    storage.append(List.of(Entries.batch(last + 1, 1, 1, 60_000)), 0, _ -> {});
     background.removeLast().run();
     assertThat(log.commitWriter.spaceShortage()).isNotNull();
 

@@ -104,7 +104,7 @@ class SharedLogTest extends SharedLogTestBase {
     SharedLog log = open(directory());
     RaftStorage idle = createReplica(log, A);
     append(idle, 1, 1, 3, 100);
-    idle.remember(StorageFixture.OTHER.incarnation(), new BootId(4, 5), any -> true);
+    idle.remember(StorageFixture.OTHER.incarnation(), new BootId(4, 5), _ -> true);
     RaftStorage busy = createReplica(log, B);
     for (long index = 1; index <= 400; index++) {
       append(busy, index, 1, 1, 3_000);
@@ -146,7 +146,7 @@ class SharedLogTest extends SharedLogTestBase {
             new InterceptingDisk(new CrashDisk())
                 .before(
                     Operation.FORCE,
-                    call -> {
+                    _ -> {
                       if (throwsNow.getAndSet(false)) {
                         throw new NoClassDefFoundError("harm");
                       }
@@ -173,7 +173,7 @@ class SharedLogTest extends SharedLogTestBase {
             new InterceptingDisk(new CrashDisk())
                 .before(
                     Operation.FORCE,
-                    call -> {
+                    _ -> {
                       if (fails.get()) {
                         throw new IOException("Input/output error");
                       }
@@ -184,7 +184,7 @@ class SharedLogTest extends SharedLogTestBase {
     createReplica(log, B).onFailure(failures::add);
     fails.set(true);
 
-    busy.append(List.of(Entries.batch(1, 1, 1, 10)), 0, failure -> {});
+    busy.append(List.of(Entries.batch(1, 1, 1, 10)), 0, _ -> {});
 
     assertThat(failures).singleElement().asString().contains("Input/output error");
   }
@@ -245,8 +245,7 @@ class SharedLogTest extends SharedLogTestBase {
     holds.set(true);
     AtomicInteger completions = new AtomicInteger();
     groups.forEach(group ->
-        group.append(
-            List.of(Entries.batch(1, 1, 1, 10)), 0, failure -> completions.incrementAndGet()));
+        group.append(List.of(Entries.batch(1, 1, 1, 10)), 0, _ -> completions.incrementAndGet()));
 
     pendingFsyncs.remove(0).run();
     assertThat(completions).hasValue(1);
@@ -264,8 +263,8 @@ class SharedLogTest extends SharedLogTestBase {
     List<String> durable = new ArrayList<>();
     paused.set(true);
     large.append(List.of(Entries.batch(1, 1, 1, 4 << 20)), 0, error -> durable.add("A " + error));
-    next.append(List.of(Entries.batch(1, 1, 1, 100)), 0, error -> durable.add("next"));
-    voter.saveBallot(new Ballot(2, StorageFixture.OTHER), error -> {});
+    next.append(List.of(Entries.batch(1, 1, 1, 100)), 0, _ -> durable.add("next"));
+    voter.saveBallot(new Ballot(2, StorageFixture.OTHER), _ -> {});
 
     queued.remove(0).run();
 
@@ -279,12 +278,12 @@ class SharedLogTest extends SharedLogTestBase {
     SharedLog log = open(disk, MEMORY);
     RaftStorage a = createReplica(log, A);
     RaftStorage b = createReplica(log, B);
-    a.remember(new Incarnation(9, 1), new BootId(1, 1), any -> true);
-    b.remember(new Incarnation(9, 3), new BootId(1, 1), any -> true);
-    a.remember(new Incarnation(9, 1), new BootId(2, 7), any -> true);
+    a.remember(new Incarnation(9, 1), new BootId(1, 1), _ -> true);
+    b.remember(new Incarnation(9, 3), new BootId(1, 1), _ -> true);
+    a.remember(new Incarnation(9, 1), new BootId(2, 7), _ -> true);
     int before = disk.operations();
 
-    b.remember(new Incarnation(9, 3), new BootId(2, 7), any -> true);
+    b.remember(new Incarnation(9, 3), new BootId(2, 7), _ -> true);
 
     assertThat(disk.operations()).isEqualTo(before);
     assertThat(b.remembered()).isEqualTo(Map.of(new Incarnation(9, 3), new BootId(2, 7)));

@@ -44,7 +44,7 @@ class LargeCopyFsyncTest {
           .before(Operation.WRITE, call -> writtenBytes = call.end())
           .before(
               Operation.FORCE,
-              call -> {
+              _ -> {
                 fsyncs.add(writtenBytes >> 20);
                 if (failsNextFsync) {
                   failsNextFsync = false;
@@ -70,7 +70,7 @@ class LargeCopyFsyncTest {
       for (int i = 0; i < STATE_MIB; i++) {
         try {
           state.write(new byte[1 << 20]);
-        } catch (IOException swallowed) {
+        } catch (IOException _) {
           // As a careless state machine would.
         }
       }

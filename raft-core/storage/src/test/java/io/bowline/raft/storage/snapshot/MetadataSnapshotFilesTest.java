@@ -81,7 +81,7 @@ class MetadataSnapshotFilesTest {
 
     try (SnapshotReader reader = files.open(new EntryId(5, 3), Snapshots.FREE)) {
       assertThatThrownBy(() -> reader.state().read()).hasMessageContaining("holds no state");
-      assertThatThrownBy(() -> BackupFormat.write(reader, bytes -> {}))
+      assertThatThrownBy(() -> BackupFormat.write(reader, _ -> {}))
           .hasMessageContaining("holds no state");
       for (long offset = 0; offset < reader.bytes(); ) {
         offset =

@@ -304,7 +304,7 @@ class SnapshotFilesTest {
       int[] published = new int[1];
       try {
         publishFour(cutOff, published);
-      } catch (CrashDisk.PowerCut e) {
+      } catch (CrashDisk.PowerCut _) {
         assertThat(cut).isLessThan(intact.operations());
       }
       for (CrashDisk after : cutOff.crashStates()) {

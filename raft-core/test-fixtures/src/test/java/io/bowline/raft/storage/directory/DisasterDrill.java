@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DisasterDrill {
   private final DisasterRecovery recovery =
-      new DisasterRecovery(new FileDisk(), new SecureRandom(), null, line -> {});
+      new DisasterRecovery(new FileDisk(), new SecureRandom(), null, _ -> {});
   Set<GroupId> groups = Set.of();
   boolean acceptsLoss;
   long minTerm;
@@ -62,7 +62,7 @@ public final class DisasterDrill {
         reports.stream()
             .flatMap(one -> one.sources().stream())
             .map(Source::group)
-            .filter(any -> acceptsLoss)
+            .filter(_ -> acceptsLoss)
             .collect(toSet());
     Plan plan =
         DisasterPlanner.plan(

@@ -210,7 +210,7 @@ final class DisasterBuilder implements LogStore.Builder {
                   Archive.find(reader, requireNonNull(backup.getParent())).get(0),
                   meta.last().index() + 1,
                   state.last().index())
-              : first -> EntryBatch.EMPTY;
+              : _ -> EntryBatch.EMPTY;
     }
     EntrySource entries =
         first -> (log == null || first <= state.last().index() ? archived : log).read(first);
@@ -228,7 +228,7 @@ final class DisasterBuilder implements LogStore.Builder {
                 () -> {}));
     GroupSettings initial = decision.initial();
     restoration.keepSettings(reached -> initial == null ? reached : initial);
-    ObjDoubleConsumer<String> steps = state.bytes() < LARGE_BYTES ? (step, part) -> {} : lines();
+    ObjDoubleConsumer<String> steps = state.bytes() < LARGE_BYTES ? (_, _) -> {} : lines();
     if (editor == null) {
       restoration.writeTo(disk, target, restoreOptions(decision), random, steps);
     } else {
@@ -240,7 +240,7 @@ final class DisasterBuilder implements LogStore.Builder {
   private ObjDoubleConsumer<String> lines() {
     Map<String, ProgressLines> steps = new LinkedHashMap<>();
     return (step, fraction) ->
-        steps.computeIfAbsent(step, any -> new ProgressLines(progress)).update(step, fraction, "");
+        steps.computeIfAbsent(step, _ -> new ProgressLines(progress)).update(step, fraction, "");
   }
 
   @Override

@@ -45,7 +45,7 @@ public final class HostLogInspector {
   public static boolean isHostDirectory(Path directory) {
     try {
       return SharedLogInspection.isHostDirectory(FileDisk.forReading(), directory);
-    } catch (IOException unreadable) {
+    } catch (IOException _) {
       return false;
     }
   }

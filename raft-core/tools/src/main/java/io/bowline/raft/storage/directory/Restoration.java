@@ -593,7 +593,7 @@ public final class Restoration implements Closeable {
               source,
               meta,
               self,
-              settingsChange == null ? reached -> options.settings() : settingsChange,
+              settingsChange == null ? _ -> options.settings() : settingsChange,
               term,
               fraction -> progress.accept("copy entries", fraction));
       return new Imported(meta, source.bootstrapId(), term, source.lastIndex() + 1, log);

@@ -65,7 +65,7 @@ class EntriesBeforeSnapshotTest {
     storeMetadataSnapshot(replica(), new EntryId(4, 3));
     hosts.stop();
 
-    HostRenewal.renew(disk, DIRECTORY, List.of(GROUP), hosts.random, result -> {});
+    HostRenewal.renew(disk, DIRECTORY, List.of(GROUP), hosts.random, _ -> {});
     recoverWithoutDatabase(DIRECTORY);
 
     assertThat(entries(DIRECTORY)).startsWith("1@3:10", "2@3:100", "3@3:100", "4@3:100");

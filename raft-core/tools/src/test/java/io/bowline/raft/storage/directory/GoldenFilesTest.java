@@ -76,7 +76,7 @@ class GoldenFilesTest {
     storage.saveFounding(Founding.written(StorageFixture.bootstrapRecord(storage)));
     storage.saveFounding(Founding.complete(StorageFixture.bootstrapRecord(storage)));
     storage.remember(
-        StorageFixture.OTHER.incarnation(), new BootId(3, 0x7766554433221100L), any -> false);
+        StorageFixture.OTHER.incarnation(), new BootId(3, 0x7766554433221100L), _ -> false);
     saveBallot(storage, 1);
     SessionKey key = new SessionKey(0x2122232425262728L, 0x3132333435363738L);
     SessionHeader header = new SessionHeader(3, key, 7, 5);
@@ -179,7 +179,7 @@ class GoldenFilesTest {
         load(GOLDEN.resolve("backup.hex")));
     List<Archive> found = Archive.find(stored, ArchiveFixture.DIRECTORY);
 
-    assertThat(new ArchiveVerifier(found.get(0)).verify(done -> {})).isEmpty();
+    assertThat(new ArchiveVerifier(found.get(0)).verify(_ -> {})).isEmpty();
     assertThat(ArchiveSearch.locate(found, Instant.ofEpochSecond(8)).last())
         .isEqualTo(new EntryId(9, 3));
   }

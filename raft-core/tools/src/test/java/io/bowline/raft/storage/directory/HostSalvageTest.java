@@ -223,9 +223,7 @@ class HostSalvageTest {
   @Test
   void soleVoterThatMayHaveAddedVotersCanRejoinOrBeRecovered() throws IOException {
     hosts.create("a", 1);
-    hosts
-        .replica("a", 1)
-        .remember(StorageFixture.OTHER.incarnation(), new BootId(1, 1), any -> true);
+    hosts.replica("a", 1).remember(StorageFixture.OTHER.incarnation(), new BootId(1, 1), _ -> true);
     hosts.append("a", 1, Entries.batch(2, 3, 1, 100));
 
     assertThat(corruptAndSalvage("2@32@3")).contains("MAY LOSE later ones");
@@ -275,9 +273,7 @@ class HostSalvageTest {
   @Test
   void soleVoterThatKnowsAPeerButLosesNothingIsRecovered() throws IOException {
     hosts.create("a", 1);
-    hosts
-        .replica("a", 1)
-        .remember(StorageFixture.OTHER.incarnation(), new BootId(1, 1), any -> true);
+    hosts.replica("a", 1).remember(StorageFixture.OTHER.incarnation(), new BootId(1, 1), _ -> true);
     hosts.create("b", 3);
     hosts.append("b", 1, Entries.batch(2, 3, 1, 100));
     saveBallot(hosts.replica("a", 1), 4);
@@ -292,7 +288,7 @@ class HostSalvageTest {
   void soleVoterWhoseOnlyPeerWasRemovedIsRecoveredDespiteALoss() throws IOException {
     Membership alone = hosts.create("a", 1);
     Incarnation peer = StorageFixture.OTHER.incarnation();
-    hosts.replica("a", 1).remember(peer, new BootId(1, 1), any -> true);
+    hosts.replica("a", 1).remember(peer, new BootId(1, 1), _ -> true);
     List<Removal> removed = List.of(new Removal(peer, 2));
     Membership shrunk = new Membership(alone.members(), alone.settings(), removed, alone.origin());
     hosts.append("a", 1, Entries.membership(2, 3, shrunk));
@@ -393,7 +389,7 @@ class HostSalvageTest {
   private static boolean opens(CrashDisk on) {
     try {
       return SharedLogInspection.of(on, DIRECTORY).size() == 2;
-    } catch (IOException e) {
+    } catch (IOException _) {
       return false;
     }
   }

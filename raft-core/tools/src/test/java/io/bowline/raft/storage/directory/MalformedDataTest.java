@@ -159,7 +159,7 @@ class MalformedDataTest {
     disk.overwrite(Snapshots.file(5), Arrays.copyOf(file, file.length - 1));
 
     try (SnapshotReader reader = files.open(new EntryId(5, 3), Snapshots.FREE)) {
-      assertThatThrownBy(() -> BackupFormat.write(reader, bytes -> {}))
+      assertThatThrownBy(() -> BackupFormat.write(reader, _ -> {}))
           .isInstanceOf(CorruptFileException.class);
     }
   }

@@ -115,7 +115,7 @@ class OfflineCrashPairTest {
   void renewHostDirectory() throws IOException {
     sweep(
         hostDirectory(3),
-        disk -> HostRenewal.renew(disk, DIRECTORY, List.of(), hosts.random, result -> {}),
+        disk -> HostRenewal.renew(disk, DIRECTORY, List.of(), hosts.random, _ -> {}),
         this::startHost,
         disk -> assertComplete(disk, DIRECTORY, new EntryId(2, 3)));
   }

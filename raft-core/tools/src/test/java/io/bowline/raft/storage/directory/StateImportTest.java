@@ -202,7 +202,7 @@ class StateImportTest {
     if (layout == Layout.GROUP_DIRECTORY) {
       return startsWithState(StorageFixture.on(on));
     }
-    var dependencies = new SharedLog.Dependencies(on, Runnable::run, cleaning -> {}, random);
+    var dependencies = new SharedLog.Dependencies(on, Runnable::run, _ -> {}, random);
     try (SharedLog log =
         SharedLog.open(DIRECTORY, CLUSTER, NODE, StorageOptions.defaults(), dependencies)) {
       return startsWithState(log.storageProvider(GROUP));

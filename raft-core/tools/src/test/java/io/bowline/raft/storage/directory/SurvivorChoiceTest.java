@@ -129,7 +129,7 @@ class SurvivorChoiceTest {
   void renewedReplicaDoesNotCountTowardTheMajority() throws IOException {
     hosts.create("a", 3);
     hosts.stop();
-    HostRenewal.renew(disk, directory(1), List.of(), hosts.random, result -> {});
+    HostRenewal.renew(disk, directory(1), List.of(), hosts.random, _ -> {});
 
     assertThat(attempt(1)).contains("recovers a on n1");
     assertThat(attempt(1, 2)).contains("recovers a on n");
@@ -143,7 +143,7 @@ class SurvivorChoiceTest {
     hosts.replica("a", 1).snapshots().marks().setOutvotedIndex(id, 1);
     assertThat(attempt(1)).contains("REFUSED", "the state of an outvoted replica");
 
-    HostRenewal.renew(disk, directory(1), List.of(), hosts.random, result -> {});
+    HostRenewal.renew(disk, directory(1), List.of(), hosts.random, _ -> {});
 
     assertThat(attempt(1)).contains("REFUSED", "the state of an outvoted replica");
     assertThat(attempt(1, 2)).contains("recovers a on n2");
@@ -200,7 +200,7 @@ class SurvivorChoiceTest {
     hosts.create("two", 2);
     hosts.stop();
 
-    assertThat(HostRenewal.renew(disk, directory(1), List.of(), hosts.random, result -> {}))
+    assertThat(HostRenewal.renew(disk, directory(1), List.of(), hosts.random, _ -> {}))
         .extracting(GroupResult::refusal)
         .containsExactly(null, Reason.ONLY_VOTER);
   }
@@ -211,7 +211,7 @@ class SurvivorChoiceTest {
     hosts.replica("two", 1).fence("a copy");
     hosts.stop();
 
-    assertThat(HostRenewal.renew(disk, directory(1), List.of(), hosts.random, result -> {}))
+    assertThat(HostRenewal.renew(disk, directory(1), List.of(), hosts.random, _ -> {}))
         .singleElement()
         .extracting(GroupResult::refusal)
         .isNull();

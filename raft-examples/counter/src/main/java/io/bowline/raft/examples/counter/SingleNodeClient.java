@@ -44,7 +44,7 @@ public final class SingleNodeClient implements ClientTransport.Listener, AutoClo
   /** Connects and completes the handshake, retrying until the timeout expires. */
   public static SingleNodeClient connect(String address, Duration timeout)
       throws TimeoutException, InterruptedException {
-    return connect(address, timeout, refusal -> {});
+    return connect(address, timeout, _ -> {});
   }
 
   /** Also reports each refused handshake, which shows that the node runs but does not serve. */
@@ -64,7 +64,7 @@ public final class SingleNodeClient implements ClientTransport.Listener, AutoClo
         }
         client.close();
         LockSupport.parkNanos(RETRY_NANOS); // the node has not opened the group yet
-      } catch (ExecutionException e) {
+      } catch (ExecutionException _) {
         client.close();
         LockSupport.parkNanos(RETRY_NANOS); // connection refused: the node may still be starting
       } catch (TimeoutException | InterruptedException e) {

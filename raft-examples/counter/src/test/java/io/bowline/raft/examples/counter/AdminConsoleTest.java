@@ -41,7 +41,7 @@ class AdminConsoleTest {
     first = host("n1");
     second = host("n2");
     node = group(first).bootstrap(Membership.of(Member.voter(first.node(), first.address())));
-    console = new AdminConsole(node, progress -> {});
+    console = new AdminConsole(node, _ -> {});
     await().atMost(TIMEOUT).until(() -> node.status().join().lastApplied() > 0);
     assertThat(type("describe n1 2 zone=a")).startsWith("done");
   }

@@ -42,8 +42,8 @@ final class CounterRun {
             .withSchedule(faults);
     ServiceUnderTest<Command, List<Count>, StateMachine<Command, List<Count>>> service =
         ServiceUnderTest.of(machine, Counters.COMMANDS, Counters.COUNTS)
-            .asking((random, serial) -> increment(serial))
-            .querying(random -> new Command("visits", 0))
+            .asking((_, serial) -> increment(serial))
+            .querying(_ -> new Command("visits", 0))
             .endingWith(atEnd);
     var _ = RaftProperty.run(plan, service);
   }

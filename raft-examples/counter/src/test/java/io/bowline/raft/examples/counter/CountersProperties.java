@@ -54,7 +54,7 @@ class CountersProperties {
             .explainedBy(
                 0L,
                 (sum, add) -> sum + add.number(),
-                (sum, add) -> List.of(new Count("visits", sum)));
+                (sum, _) -> List.of(new Count("visits", sum)));
 
     RaftProperty.run(plan, counters);
   }

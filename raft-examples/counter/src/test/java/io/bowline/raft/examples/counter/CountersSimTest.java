@@ -16,10 +16,10 @@ class CountersSimTest {
     cluster.run(
         ServiceUnderTest.of(Counters::new, Counters.COMMANDS, Counters.COUNTS)
             .asking(random -> new Command("visits", random.nextInt(1, 10)))
-            .querying(random -> new Command("visits", 0))
+            .querying(_ -> new Command("visits", 0))
             .explainedBy(
                 0L,
                 (sum, add) -> sum + add.number(),
-                (sum, asked) -> List.of(new Count("visits", sum))));
+                (sum, _) -> List.of(new Count("visits", sum))));
   }
 }

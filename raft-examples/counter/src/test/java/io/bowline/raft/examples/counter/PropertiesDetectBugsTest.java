@@ -150,7 +150,7 @@ class PropertiesDetectBugsTest {
             ending,
             1,
             List.of(new Count("", 1)));
-    Replica<Command, List<Count>> replica = Replica.of(counters, any -> 0, any -> {});
+    Replica<Command, List<Count>> replica = Replica.of(counters, _ -> 0, _ -> {});
     return new RunEnd<>(
         List.of(call), List.of(replica), FaultSchedule.parse("2s for 3s Isolate node=n1"));
   }

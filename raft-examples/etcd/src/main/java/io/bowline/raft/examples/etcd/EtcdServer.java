@@ -49,8 +49,8 @@ final class EtcdServer {
         LeaseGrpc.getLeaseRevokeMethod(), it -> raft.submitAndWait(EtcdService.REVOKE, it.getID()));
     forward(
         LeaseGrpc.getLeaseTimeToLiveMethod(), it -> raft.readAndWait(EtcdService.TTL, it.getID()));
-    add(MaintenanceGrpc.getStatusMethod(), RequestStream.answering(it -> status(node)));
-    add(WatchGrpc.getWatchMethod(), (call, headers) -> new WatchStream(call, node));
+    add(MaintenanceGrpc.getStatusMethod(), RequestStream.answering(_ -> status(node)));
+    add(WatchGrpc.getWatchMethod(), (call, _) -> new WatchStream(call, node));
     NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
         .addServices(services.values().stream().map(service -> service.build()).toList())
         .executor(

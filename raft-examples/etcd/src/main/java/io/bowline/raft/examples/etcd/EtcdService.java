@@ -48,7 +48,7 @@ final class EtcdService {
   /** Returns the events from a revision on. A watch waits until that revision exists. */
   static final QueryType<Long, WatchResponse> CHANGES =
       QueryType.of("changes", Codec.int64(), ProtobufCodec.of(WatchResponse.parser()))
-          .waitingOn(from -> "", (from, page) -> page.getHeader().getRevision() >= from);
+          .waitingOn(_ -> "", (from, page) -> page.getHeader().getRevision() >= from);
 
   /** Has no limits, because one delete may cover every key. */
   static final RocksService SERVICE =

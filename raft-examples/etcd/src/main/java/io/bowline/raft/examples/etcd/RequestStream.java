@@ -25,7 +25,7 @@ abstract class RequestStream<Q, A> extends ServerCall.Listener<Q> {
 
   /** Sends one response for each request. */
   static <Q, A> ServerCallHandler<Q, A> answering(Handler<Q, A> handler) {
-    return (serverCall, headers) ->
+    return (serverCall, _) ->
         new RequestStream<>(serverCall) {
           @Override
           void handle(Q request) throws InterruptedException {

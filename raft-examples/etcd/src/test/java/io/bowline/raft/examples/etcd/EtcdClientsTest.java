@@ -59,7 +59,7 @@ class EtcdClientsTest {
         .untilAsserted(() -> assertThat(programs.log("store")).contains("n3 listens"));
     channel =
         Grpc.newChannelBuilder(programs.endpoint(2), InsecureChannelCredentials.create())
-            .proxyDetector(address -> null)
+            .proxyDetector(_ -> null)
             .build();
     kv = KVGrpc.newBlockingStub(channel);
     await().atMost(MINUTE).ignoreExceptions().until(() -> kv.put(put("ready", "")).hasHeader());

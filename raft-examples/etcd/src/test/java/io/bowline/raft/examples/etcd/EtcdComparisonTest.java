@@ -225,7 +225,7 @@ class EtcdComparisonTest {
   private ManagedChannel connect(String address) {
     ManagedChannel channel =
         Grpc.newChannelBuilder(address, InsecureChannelCredentials.create())
-            .proxyDetector(any -> null)
+            .proxyDetector(_ -> null)
             .build();
     channels.add(channel);
     await("a store at " + address)

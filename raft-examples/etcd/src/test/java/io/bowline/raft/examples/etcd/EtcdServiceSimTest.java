@@ -71,7 +71,7 @@ class EtcdServiceSimTest {
         service()
             .asking(EtcdServiceSimTest::anyCommand)
             .reading(RANGE, random -> allKeysAt(random.nextInt(50)))
-            .watching(CHANGES, random -> 1L, (from, page) -> page.getHeader().getRevision() + 1)
+            .watching(CHANGES, _ -> 1L, (_, page) -> page.getHeader().getRevision() + 1)
             .holding(state -> state.inspect(EtcdServiceSimTest::requireHistoryExplainsKeys)));
   }
 

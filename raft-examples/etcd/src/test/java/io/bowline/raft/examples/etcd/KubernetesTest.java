@@ -163,8 +163,7 @@ class KubernetesTest {
   @Test
   void shippedManifestsPassStrictValidation() throws Exception {
     List<Path> manifests;
-    try (Stream<Path> files =
-        Files.find(Path.of("..", ".."), 5, (file, attributes) -> isManifest(file))) {
+    try (Stream<Path> files = Files.find(Path.of("..", ".."), 5, (file, _) -> isManifest(file))) {
       manifests = files.toList();
     }
     assertThat(manifests).hasSizeGreaterThanOrEqualTo(3);
@@ -229,7 +228,7 @@ class KubernetesTest {
   private static <T> T call(int node, Function<ManagedChannel, T> rpc) {
     ManagedChannel channel =
         Grpc.newChannelBuilder(programs.endpoint(node), InsecureChannelCredentials.create())
-            .proxyDetector(address -> null)
+            .proxyDetector(_ -> null)
             .build();
     try {
       return rpc.apply(channel);

@@ -44,7 +44,7 @@ final class WatchRecorder implements StreamObserver<WatchResponse>, AutoCloseabl
 
   @Override
   public synchronized void onNext(WatchResponse response) {
-    List<Object> watch = received.computeIfAbsent(response.getWatchId(), id -> new ArrayList<>());
+    List<Object> watch = received.computeIfAbsent(response.getWatchId(), _ -> new ArrayList<>());
     if (response.getCreated()) {
       watch.add("created at " + response.getHeader().getRevision());
       created.incrementAndGet();

@@ -117,7 +117,7 @@ public final class MetadataApi {
   public static final QueryType<Since, Changes> CHANGES =
       QueryType.of("changes", json(Since.class), json(Changes.class))
           .waitingOn(
-              Since::directory, (since, reply) -> reply.forgotten() || !reply.events().isEmpty());
+              Since::directory, (_, reply) -> reply.forgotten() || !reply.events().isEmpty());
 
   /** Returns the last published revision, and ignores its request. */
   public static final QueryType<String, Long> PUBLISHED =

@@ -176,7 +176,7 @@ public class MetadataService implements TimedRocksApplication<Command, Result> {
     return List.of(
         RocksQuery.lookup(MetadataApi.GET, MetadataService::get),
         RocksQuery.lookup(MetadataApi.CHANGES, MetadataService::changes),
-        RocksQuery.lookup(MetadataApi.PUBLISHED, (view, ignored) -> mark(view, PUBLISHED)),
+        RocksQuery.lookup(MetadataApi.PUBLISHED, (view, _) -> mark(view, PUBLISHED)),
         RocksQuery.scan(MetadataApi.LIST, MetadataService::list));
   }
 

@@ -49,7 +49,7 @@ class Scheduler {
   /** Returns a worker's job. A watch waits until it has one. */
   static final QueryType<String, Job> ASSIGNED =
       Recipes.query("assigned", String.class, Job.class)
-          .waitingOn(worker -> WaitingList.id(WORKERS, worker), (worker, job) -> !job.equals(NONE));
+          .waitingOn(worker -> WaitingList.id(WORKERS, worker), (_, job) -> !job.equals(NONE));
 
   static final Table<Long, Job> JOBS = Table.of("jobs", KeyCodec.int64(), Recipes.json(Job.class));
   static final Table<String, Job> ASSIGNMENTS = Recipes.table("assignments", Job.class);

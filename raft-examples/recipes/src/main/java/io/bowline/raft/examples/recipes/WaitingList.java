@@ -53,7 +53,7 @@ final class WaitingList {
     tx.put(ORDER, place, waiter);
     if (tx.applicationLevel() >= HEADS_LEVEL) {
       initializeHeads(tx);
-      tx.merge(HEADS, queue, place, (head, later) -> head);
+      tx.merge(HEADS, queue, place, (head, _) -> head);
     }
     TIMEOUTS.schedule(tx, id, Duration.ofMillis(waitMillis));
   }
@@ -85,7 +85,7 @@ final class WaitingList {
   private static void initializeHeads(RocksTransaction tx) {
     if (tx.get(HEADS, "").isEmpty()) {
       tx.keys(ORDER.range())
-          .forEach(place -> tx.merge(HEADS, queueOf(place), place, (head, later) -> head));
+          .forEach(place -> tx.merge(HEADS, queueOf(place), place, (head, _) -> head));
       tx.put(HEADS, "", "");
     }
   }

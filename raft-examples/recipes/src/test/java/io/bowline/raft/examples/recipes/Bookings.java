@@ -32,7 +32,7 @@ final class Bookings {
       CommandType.of("book", JacksonCodec.stable(Claim.class), JacksonCodec.stable(Boolean.class));
   static final QueryType<Long, Feed> FEED =
       QueryType.of("feed", Codec.int64(), JacksonCodec.stable(Feed.class))
-          .waitingOn(seen -> "feed", (seen, feed) -> feed.revision() > seen);
+          .waitingOn(_ -> "feed", (seen, feed) -> feed.revision() > seen);
   static final QueryType<String, Long> MILLIS_LEFT =
       QueryType.of("millis-left", Codec.utf8(), Codec.int64());
 

@@ -62,7 +62,7 @@ class BookingsTest {
         .advancingTime(BookingsModel::at)
         .reading(Bookings.FEED, random -> random.nextLong(500), BookingsModel::feed)
         .reading(Bookings.MILLIS_LEFT, BookingsTest::anySeat, BookingsModel::millisLeft)
-        .watching(Bookings.FEED, random -> 0L, (seen, feed) -> feed.revision())
+        .watching(Bookings.FEED, _ -> 0L, (_, feed) -> feed.revision())
         .whileLeader(BookingsTest::holdBestSeat);
   }
 
@@ -113,10 +113,10 @@ class BookingsTest {
                     && Bookings.HOLDS.get(view, seat).orElse(0) <= view.timeNanos());
     var service =
         ServiceUnderTest.of(wrong)
-            .asking(random -> Bookings.HOLD.command(new Bookings.Claim("A1", "ada")))
+            .asking(_ -> Bookings.HOLD.command(new Bookings.Claim("A1", "ada")))
             .explainedBy(BookingsModel.EMPTY, BookingsModel::after, BookingsModel::reply)
             .advancingTime(BookingsModel::at)
-            .reading(booked, random -> "A1", (BookingsModel model, String seat) -> false);
+            .reading(booked, _ -> "A1", (BookingsModel _, String _) -> false);
 
     assertThat(RecipeSimulations.firstFailure(service)).startsWith("MODEL");
   }
@@ -155,7 +155,7 @@ class BookingsTest {
   }
 
   static void follow(RaftClient<Command, Reply> client, Flow.Subscriber<Bookings.Feed> subscriber) {
-    client.follow(Bookings.FEED, 0L, (seen, feed) -> feed.revision()).subscribe(subscriber);
+    client.follow(Bookings.FEED, 0L, (_, feed) -> feed.revision()).subscribe(subscriber);
   }
 
   @Test

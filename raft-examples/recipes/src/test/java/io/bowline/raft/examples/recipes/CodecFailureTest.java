@@ -23,7 +23,7 @@ class CodecFailureTest {
           Codec.int64());
   private static final QueryType<Long, Long> FUNDS =
       QueryType.of(
-          "funds", Codec.of(any -> Codec.int64().encode(0L), Codec.int64()::decode), Codec.int64());
+          "funds", Codec.of(_ -> Codec.int64().encode(0L), Codec.int64()::decode), Codec.int64());
 
   private static ServiceUnderTest<Command, Reply, ?> bank(long cents) {
     return ServiceUnderTest.of(
@@ -31,7 +31,7 @@ class CodecFailureTest {
                 .command(
                     DEPOSIT, (in, tx) -> tx.merge(Bank.CENTS, in.account(), in.cents(), Long::sum))
                 .lookup(FUNDS, (view, account) -> view.get(Bank.CENTS, account).orElse(0L)))
-        .asking(random -> DEPOSIT.command(new Bank.Deposit(42, cents)));
+        .asking(_ -> DEPOSIT.command(new Bank.Deposit(42, cents)));
   }
 
   @SimTest(seeds = 1, nodes = 3, clients = 2, schedule = "# no faults", shrinking = 0)
@@ -41,7 +41,7 @@ class CodecFailureTest {
         .hasMessageContaining(
             "turns 'deposit Deposit[account=42, cents=5]'"
                 + " into 'deposit Deposit[account=42, cents=0]'");
-    assertThatThrownBy(() -> cluster.run(bank(0).reading(FUNDS, random -> 42L)))
+    assertThatThrownBy(() -> cluster.run(bank(0).reading(FUNDS, _ -> 42L)))
         .hasMessageContaining("turns funds '42' into '0'");
   }
 }

@@ -23,7 +23,7 @@ class CounterPropertyTest {
         ServiceUnderTest.of(Counter::new, Codec.int64(), Codec.int64())
             .asking(random -> random.nextLong(1, 10))
             .hashedBy(counter -> counter.query(0L))
-            .explainedBy(0L, Long::sum, (total, request) -> total));
+            .explainedBy(0L, Long::sum, (total, _) -> total));
   }
 
   @Provide

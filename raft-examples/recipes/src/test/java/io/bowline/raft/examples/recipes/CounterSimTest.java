@@ -11,8 +11,8 @@ class CounterSimTest {
     cluster.run(
         ServiceUnderTest.of(Counter::new, Codec.int64(), Codec.int64())
             .asking(random -> random.nextLong(1, 10))
-            .querying(random -> 0L)
+            .querying(_ -> 0L)
             .hashedBy(counter -> counter.query(0L))
-            .explainedBy(0L, Long::sum, (total, request) -> total));
+            .explainedBy(0L, Long::sum, (total, _) -> total));
   }
 }

@@ -68,17 +68,16 @@ class FailingRequestTest {
   private static final QueryType<String, Long> PARSE =
       QueryType.of("parse", Codec.utf8(), Codec.int64());
   private static final QueryType<Long, Long> EXPORT =
-      QueryType.of("export", Codec.int64(), Codec.int64())
-          .waitingOn(any -> "", (any, reply) -> true);
+      QueryType.of("export", Codec.int64(), Codec.int64()).waitingOn(_ -> "", (_, _) -> true);
 
   private final BlockingQueue<String> halts = new LinkedBlockingQueue<>();
   private final Map<Integer, Integer> fillsByTransaction = new ConcurrentHashMap<>();
   private final RocksService service =
       RocksService.withoutSafeguards()
-          .command(DIVIDE, (divisor, tx) -> 60 / divisor)
+          .command(DIVIDE, (divisor, _) -> 60 / divisor)
           .command(
               FILL,
-              (key, tx) -> {
+              (_, tx) -> {
                 fillsByTransaction.merge(System.identityHashCode(tx), 1, Integer::sum);
                 tx.put(BLOBS, 0L, new byte[9 << 20]);
                 return tx.merge(COUNTS, 0L, 1L, Long::sum);
@@ -91,23 +90,23 @@ class FailingRequestTest {
               })
           .command(
               OVERFLOW,
-              (any, tx) -> {
+              (_, _) -> {
                 throw new IllegalStateException(new StackOverflowError());
               })
           .lookup(
               REJECT,
-              (view, reason) -> {
+              (_, reason) -> {
                 throw new Rejection(reason);
               })
-          .lookup(PARSE, (view, text) -> Long.parseLong(text))
+          .lookup(PARSE, (_, text) -> Long.parseLong(text))
           .timers(
               EXPIRY,
-              (key, tx) -> {
+              (_, _) -> {
                 throw new OutOfMemoryError("Java heap space");
               })
           .scan(
               EXPORT,
-              (view, any) -> {
+              (_, _) -> {
                 throw new OutOfMemoryError("Java heap space");
               });
 

@@ -43,7 +43,7 @@ class FailureReportTest {
   void lateTimer(SimCluster cluster) throws IOException {
     var late =
         ServiceUnderTest.of(BookingsTest.withLateTimer())
-            .asking(random -> Bookings.HOLD.command(new Bookings.Claim("A1", "ada")))
+            .asking(_ -> Bookings.HOLD.command(new Bookings.Claim("A1", "ada")))
             .explainedBy(BookingsModel.EMPTY, BookingsModel::after, BookingsModel::reply)
             .advancingTime(BookingsModel::at);
 

@@ -42,7 +42,7 @@ class FileTreeSimTest {
                 FileTree.LINK.command(new Link(path(random), "blob")),
                 FileTree.MOVE.command(new Move(path(random), path(random))),
                 FileTree.REMOVE.command(new Target(path(random)))))
-        .reading(FileTree.LIST, random -> "/")
+        .reading(FileTree.LIST, _ -> "/")
         .holding(
             tree -> assertThat(tree.<List<String>>inspect(FileTreeSimTest::orphans)).isEmpty());
   }

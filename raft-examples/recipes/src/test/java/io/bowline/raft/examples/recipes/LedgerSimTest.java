@@ -30,7 +30,7 @@ class LedgerSimTest {
         .asking(random ->
             Ledger.TRANSFER.command(
                 new Transfer(account(random), account(random), random.nextInt(100))))
-        .reading(Ledger.SUM, random -> "")
+        .reading(Ledger.SUM, _ -> "")
         .holding(books -> {
           assertThat(books.<Long>inspect(view -> Ledger.sum(view, ""))).as("the sum").isZero();
           assertThat(

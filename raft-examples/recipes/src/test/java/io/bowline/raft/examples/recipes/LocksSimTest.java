@@ -47,9 +47,8 @@ class LocksSimTest {
         .reading(
             Locks.HOLDER,
             random -> new Claim("leader", owner(random)),
-            (LockModel lock, Claim claim) -> lock.hold())
-        .watching(
-            Locks.HOLDER, random -> new Claim("leader", owner(random)), (claim, hold) -> claim)
+            (LockModel lock, Claim _) -> lock.hold())
+        .watching(Locks.HOLDER, random -> new Claim("leader", owner(random)), (claim, _) -> claim)
         .endingWith(end -> {
           List<Long> tokens =
               RecipeSimulations.replies(end, Locks.ACQUIRE).distinct().map(Hold::token).toList();

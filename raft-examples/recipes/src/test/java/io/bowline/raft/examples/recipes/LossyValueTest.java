@@ -39,7 +39,7 @@ class LossyValueTest {
   private static final CommandType<String, Long> ADD =
       CommandType.of("add", Codec.utf8(), Codec.int64());
   private static final QueryType<String, Long> GET =
-      QueryType.of("get", Codec.utf8(), Codec.int64()).waitingOn(key -> key, (key, count) -> true);
+      QueryType.of("get", Codec.utf8(), Codec.int64()).waitingOn(key -> key, (_, _) -> true);
   private static final Table<String, Long> COUNTS =
       Table.of("counts", KeyCodec.utf8(), Codec.int64());
 
@@ -123,10 +123,10 @@ class LossyValueTest {
         RocksService.of()
             .command(
                 ADD,
-                (key, tx) -> {
+                (key, _) -> {
                   try {
                     return (long) JacksonCodec.stable(Object.class).encode(key).length;
-                  } catch (RuntimeException e) {
+                  } catch (RuntimeException _) {
                     throw new Rejection("bad input");
                   }
                 })
@@ -220,9 +220,9 @@ class LossyValueTest {
     QueryType<String, Bids> book = QueryType.of("book", Codec.utf8(), codec);
     var service =
         RocksService.withoutSafeguards()
-            .command(ADD, (key, tx) -> (long) codec.encode(Bids.highestFirst()).length)
-            .command(bid, (key, tx) -> Bids.highestFirst())
-            .lookup(book, (view, key) -> Bids.highestFirst());
+            .command(ADD, (_, _) -> (long) codec.encode(Bids.highestFirst()).length)
+            .command(bid, (_, _) -> Bids.highestFirst())
+            .lookup(book, (_, _) -> Bids.highestFirst());
     try (RaftHost host = openHost();
         var node = host.group(GROUP, service).directory(data).bootstrap(alone(host));
         var client = node.clientBuilder().timeout(Duration.ofMinutes(1)).open()) {
@@ -265,10 +265,10 @@ class LossyValueTest {
         RocksService.of()
             .command(
                 CommandType.of("add", JacksonCodec.stable(Long.class), Codec.int64()),
-                (cents, tx) -> cents)
+                (cents, _) -> cents)
             .lookup(
                 QueryType.of("get", JacksonCodec.stable(Long.class), Codec.int64()),
-                (view, cents) -> cents);
+                (_, cents) -> cents);
     try (RaftHost host = openHost();
         var node = host.group(GROUP, service).directory(data).bootstrap(alone(host));
         var client = node.clientBuilder().timeout(Duration.ofMinutes(1)).open()) {

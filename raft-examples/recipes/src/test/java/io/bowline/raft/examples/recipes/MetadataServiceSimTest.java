@@ -58,7 +58,7 @@ class MetadataServiceSimTest {
     assertThat(changes.forgotten()).isFalse();
     Map<String, Version> replayed =
         changes.events().stream()
-            .collect(Collectors.toMap(Version::key, v -> v, (older, newer) -> newer, TreeMap::new));
+            .collect(Collectors.toMap(Version::key, v -> v, (_, newer) -> newer, TreeMap::new));
     replayed.forEach((key, last) -> {
       assertThat(key).startsWith("a/");
       assertThat(MetadataService.get(view, key).value()).isEqualTo(last.value());
@@ -78,8 +78,8 @@ class MetadataServiceSimTest {
             .asking(MetadataServiceSimTest::anyCommand)
             .watching(
                 MetadataApi.CHANGES,
-                random -> new Since("a/", 0),
-                (since, changes) -> new Since("a/", changes.revision()))
+                _ -> new Since("a/", 0),
+                (_, changes) -> new Since("a/", changes.revision()))
             .holding(state -> state.inspect(MetadataServiceSimTest::requireHistoryMatchesValues)));
   }
 

@@ -135,7 +135,7 @@ final class NoteFiles implements StateMachine<String, String>, Snapshottable, Cl
 
   /** Keeps the flag set while the node leads and its state is up to date. */
   static void serveWhileLeader(GroupBuilder<String, String> group, AtomicBoolean serving) {
-    group.whileLeader(leadership -> {
+    group.whileLeader(_ -> {
       serving.set(true);
       return () -> serving.set(false);
     });

@@ -27,7 +27,7 @@ final class Presence
       CommandType.of("renew", Codec.utf8(), Codec.int64());
   static final QueryType<String, Long> DEADLINE =
       QueryType.of("deadline", Codec.utf8(), Codec.int64())
-          .waitingOn(name -> name, (name, nanos) -> nanos == 0);
+          .waitingOn(name -> name, (_, nanos) -> nanos == 0);
   static final JacksonCodec<TimerMap<String>> STATE =
       JacksonCodec.stable(new TypeReference<TimerMap<String>>() {});
 

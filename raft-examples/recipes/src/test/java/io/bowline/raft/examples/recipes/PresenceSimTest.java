@@ -23,8 +23,7 @@ class PresenceSimTest {
     cluster.run(
         service()
             .asking(random -> Presence.RENEW.command("w" + random.nextInt(300)))
-            .watching(
-                Presence.DEADLINE, random -> "w" + random.nextInt(300), (name, nanos) -> name));
+            .watching(Presence.DEADLINE, random -> "w" + random.nextInt(300), (name, _) -> name));
   }
 
   @Test

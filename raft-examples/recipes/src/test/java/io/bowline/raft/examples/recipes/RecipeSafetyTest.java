@@ -49,7 +49,7 @@ class RecipeSafetyTest {
   @MethodSource("recipes")
   void handlerThatThrowsFailsOnlyItsCommand(RocksService recipe) {
     var divide = CommandType.of("divide", Codec.int64(), Codec.int64());
-    var state = recipe.command(divide, (divisor, tx) -> 60 / divisor).inMemory();
+    var state = recipe.command(divide, (divisor, _) -> 60 / divisor).inMemory();
 
     assertThatThrownBy(() -> state.call(divide, 0L)).isInstanceOf(Rejection.class);
   }

@@ -72,8 +72,8 @@ class RejectingServiceTest {
                 }
                 return seat;
               })
-          .command(UNLOCK, (any, tx) -> tx.merge(SEATS, UNLOCKED, 0L, Long::sum))
-          .scan(COUNT, (view, any) -> view.scan(SEATS).mapToLong(seat -> seat.getValue()).sum());
+          .command(UNLOCK, (_, tx) -> tx.merge(SEATS, UNLOCKED, 0L, Long::sum))
+          .scan(COUNT, (view, _) -> view.scan(SEATS).mapToLong(seat -> seat.getValue()).sum());
 
   private volatile boolean losesReplies;
 
@@ -187,7 +187,7 @@ class RejectingServiceTest {
             .command(
                 read,
                 (times, tx) ->
-                    LongStream.range(0, times).map(any -> tx.get(SEATS, 0L).orElseThrow()).sum());
+                    LongStream.range(0, times).map(_ -> tx.get(SEATS, 0L).orElseThrow()).sum());
     var simulated =
         SimulatedCluster.of(1).serve(ServiceUnderTest.of(service).allowingHandlerExceptions());
     try (var cluster = LocalCluster.start(1, node -> node.group(service))) {
@@ -219,7 +219,7 @@ class RejectingServiceTest {
   @Test
   void rejectionInAQueryArrivesAsItsReason() throws Exception {
     RocksQuery.Answerer<Long, Long> rejecting =
-        (view, seat) -> {
+        (_, seat) -> {
           throw new Rejection("no seat " + seat);
         };
     var lookup = QueryType.of("lookup", Codec.int64(), Codec.int64());
@@ -254,7 +254,7 @@ class RejectingServiceTest {
                   holds.schedule(tx, "row\n" + seat, Duration.ZERO);
                   return seat;
                 })
-            .timers(holds, (key, tx) -> tx.delete(SEATS, tx.get(SEATS, 0L).orElseThrow()));
+            .timers(holds, (_, tx) -> tx.delete(SEATS, tx.get(SEATS, 0L).orElseThrow()));
     try (var cluster = LocalCluster.start(1, node -> node.group(service))) {
       RaftNode<Command, Reply> node = cluster.node(cluster.leader());
       cluster.client().submitAndWait(TAKE, 5L).orElseThrow();
@@ -268,7 +268,7 @@ class RejectingServiceTest {
   @Test
   void rejectionOutsideARocksServiceHaltsAndSaysSo() throws Exception {
     RocksStateMachine<String, String> plain =
-        RocksStateMachine.inMemory((text, tx) -> {
+        RocksStateMachine.inMemory((_, _) -> {
           throw new Rejection("no");
         });
     try (var cluster =

@@ -18,7 +18,7 @@ final class RequestTable {
 
   /** Returns the index of the request's first attempt, which is {@code index} if it is new. */
   long firstIndex(String requestId, long index) {
-    long first = indexes.computeIfAbsent(requestId, id -> index);
+    long first = indexes.computeIfAbsent(requestId, _ -> index);
     if (indexes.size() > CAPACITY) { // Never evict by a local clock, or replicas would differ.
       indexes.pollFirstEntry();
     }

@@ -43,7 +43,7 @@ class SchedulerSimTest {
                     new Take(worker(random), random.nextInt(500), random.nextInt(500))),
                 Scheduler.DONE.command(
                     new Done(random.nextLong(1 + serial / 6), random.nextInt(3)))))
-        .watching(Scheduler.ASSIGNED, SchedulerSimTest::worker, (worker, job) -> worker)
+        .watching(Scheduler.ASSIGNED, SchedulerSimTest::worker, (worker, _) -> worker)
         .endingWith(end -> {
           assertThat(
                   RecipeSimulations.replies(end, Scheduler.TAKE)

@@ -63,7 +63,7 @@ class TypedServiceTest {
   private static final CommandType<Long, String> RESET =
       CommandType.of("reset", Codec.int64(), Codec.utf8());
   private static final QueryType<String, Long> COUNT =
-      QueryType.of("count", Codec.utf8(), Codec.int64()).waitingOn(key -> key, (key, n) -> n == 0);
+      QueryType.of("count", Codec.utf8(), Codec.int64()).waitingOn(key -> key, (_, n) -> n == 0);
   private static final RocksService SERVICE =
       RocksService.withoutSafeguards()
           .command(ADD, (key, tx) -> tx.merge(COUNTS, key, 1L, Long::sum))
@@ -94,7 +94,7 @@ class TypedServiceTest {
                 1,
                 node ->
                     node.group(SERVICE)
-                        .admit((who, c) -> c.is(RESET) || !c.request(ADD).equals("secret"))
+                        .admit((_, c) -> c.is(RESET) || !c.request(ADD).equals("secret"))
                         .whileLeader(task));
         var transport = GrpcClientTransport.plaintext();
         var client =
@@ -135,7 +135,7 @@ class TypedServiceTest {
   void plainCallersReadAReplyThatExceedsTheLimitsOfRequests() throws Exception {
     BigInteger huge = BigInteger.TEN.pow(1_001);
     Codec<BigInteger> numbers = JacksonCodec.of(BigInteger.class);
-    var machine = RocksStateMachine.<String, BigInteger>inMemory((text, tx) -> huge);
+    var machine = RocksStateMachine.<String, BigInteger>inMemory((_, _) -> huge);
     try (var cluster =
             LocalCluster.start(
                 1, node -> node.group(machine).commands(Codec.utf8()).replies(numbers));
@@ -191,7 +191,7 @@ class TypedServiceTest {
   }
 
   private static GroupBuilder<String, String> plainGroup(RaftHost host, GroupId group, Path path) {
-    return host.group(group, RocksStateMachine.<String, String>inMemory((text, tx) -> text))
+    return host.group(group, RocksStateMachine.<String, String>inMemory((text, _) -> text))
         .commands(Codec.utf8())
         .replies(Codec.utf8())
         .directory(path);
@@ -326,7 +326,7 @@ class TypedServiceTest {
   void plainCommandInTheLogHaltsTheNodeWithTheRemedy() throws Exception {
     try (RaftHost host = openHost()) {
       try (var plain =
-              host.group(GROUP, RocksStateMachine.<String, String>inMemory((text, tx) -> text))
+              host.group(GROUP, RocksStateMachine.<String, String>inMemory((text, _) -> text))
                   .commands(Codec.utf8())
                   .replies(Codec.utf8())
                   .directory(directory.resolve("raft"))

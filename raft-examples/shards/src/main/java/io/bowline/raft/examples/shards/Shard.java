@@ -22,7 +22,7 @@ final class Shard implements StateMachine<ShardRequest, ShardReply>, Snapshottab
   private final HashSlot[] slots = new HashSlot[ShardRequest.SLOTS];
 
   Shard() {
-    Arrays.setAll(slots, number -> new HashSlot(0, HashSlot.State.GONE));
+    Arrays.setAll(slots, _ -> new HashSlot(0, HashSlot.State.GONE));
   }
 
   @Override

@@ -164,9 +164,7 @@ final class ShardAdmin implements AutoCloseable {
       try {
         AdminRequest request = template.setChange(change).build();
         AdminOutcome outcome =
-            remote
-                .ask(all.get(attempt % all.size()), request, TIMEOUT, progress -> {})
-                .getOutcome();
+            remote.ask(all.get(attempt % all.size()), request, TIMEOUT, _ -> {}).getOutcome();
         if (outcome.getKind() == AdminOutcome.Kind.DONE) {
           return;
         } else if (outcome.getReason().equals("CONFLICT")) {

@@ -96,7 +96,7 @@ class ScaleOutTest {
       initialHosts.put(id, listen(id).host.address());
     }
     for (ShardServer server : servers.values()) {
-      server.open(initialHosts, count -> {});
+      server.open(initialHosts, _ -> {});
     }
     return serveHttp();
   }
@@ -171,7 +171,7 @@ class ScaleOutTest {
   private void scaleOut() throws Exception {
     for (String id : List.of("n4", "n5")) {
       ShardServer server = listen(id);
-      server.open(initialHosts, count -> {});
+      server.open(initialHosts, _ -> {});
       operate("PUT", "/hosts/" + id, server.host.address());
     }
     operate("POST", "/shards/a", "n1 n4");
@@ -199,7 +199,7 @@ class ScaleOutTest {
         retriesAfterMove.addAndGet(before.shard().equals(shards.shardOf(key)) ? 0 : 1);
       }
       ShardRequest request =
-          writers.computeIfAbsent(key, any -> shards.writer()).next(key, ShardRequest.Op.ADD, "1");
+          writers.computeIfAbsent(key, _ -> shards.writer()).next(key, ShardRequest.Op.ADD, "1");
       HistoryRecorder<Call, String>.Asked asked = history.invoked(caller, Call.on(key, "add", "1"));
       String reply = shards.call(request);
       asked.returned(reply);
@@ -280,7 +280,7 @@ class ScaleOutTest {
   void clientFollowsAShardToAHostThatItDidNotKnow() throws Exception {
     Shards shards = openClientOfShardOnOneHost();
     ShardServer added = listen("n4");
-    added.open(initialHosts, count -> {});
+    added.open(initialHosts, _ -> {});
 
     assertThat(sendHttp("PUT", "/hosts/n4", added.host.address())).isEqualTo("200 done");
     assertThat(sendHttp("POST", "/shards/a", "n3 n4")).isEqualTo("200 done");
@@ -320,7 +320,7 @@ class ScaleOutTest {
       ShardServer server =
           closeAfterTest(new ShardServer(id, host.getValue(), directory.resolve(id), false, hosts));
       servers.put(id, server);
-      maps.add(server.open(Map.of(), count -> {}));
+      maps.add(server.open(Map.of(), _ -> {}));
     }
     assertThat(maps.get(0).admin().bootstrap().join()).isInstanceOf(MembershipOutcome.Done.class);
     serveHttp();

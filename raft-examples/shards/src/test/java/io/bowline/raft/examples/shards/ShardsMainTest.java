@@ -36,7 +36,7 @@ class ShardsMainTest {
   @Test
   void resumeOpensTheStoredGroups() throws Exception {
     try (ShardServer first = new ShardServer("n1", ANY_PORT, data, false, null)) {
-      first.open(Map.of("n1", first.host.address()), count -> {});
+      first.open(Map.of("n1", first.host.address()), _ -> {});
     }
     AtomicInteger resumed = new AtomicInteger();
 

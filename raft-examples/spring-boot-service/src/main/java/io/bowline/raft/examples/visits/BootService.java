@@ -44,8 +44,8 @@ class BootService {
   private static ResponseEntity<String> response(Outcome<Long> outcome) {
     return outcome.fold(
         count -> ResponseEntity.ok(count + "\n"),
-        refusal -> ResponseEntity.status(503).body(outcome + "\n"),
-        unknown -> ResponseEntity.status(504).body(outcome + "\n"));
+        _ -> ResponseEntity.status(503).body(outcome + "\n"),
+        _ -> ResponseEntity.status(504).body(outcome + "\n"));
   }
 
   public static void main(String[] args) {

@@ -64,7 +64,7 @@ final class PlainService implements AutoCloseable {
     try {
       Outcome<Long> outcome =
           writes ? client.submitAndWait(guest) : client.queryAndWait(guest, ReadMode.anyMember());
-      int status = outcome.fold(count -> 200, refusal -> 503, unknown -> 504);
+      int status = outcome.fold(_ -> 200, _ -> 503, _ -> 504);
       respond(exchange, status, status == 200 ? outcome.orElseThrow() : outcome);
     } catch (InterruptedException _) {
       exchange.close();

@@ -167,7 +167,7 @@ public final class ArchiveRunner implements Closeable {
     foldersOfAbsentGroups.keySet().retainAll(groups);
     for (GroupId group : groups) {
       StateReporter reporter =
-          reporters.computeIfAbsent(group, any -> new StateReporter(printerOf(group)));
+          reporters.computeIfAbsent(group, _ -> new StateReporter(printerOf(group)));
       try {
         reporter.report(updateGroup(group, view));
       } catch (IOException e) {

@@ -71,7 +71,7 @@ final class GroupArchiver {
     long begin = System.nanoTime();
     try {
       return Math.max(0, archiveNextReply() - (System.nanoTime() - begin) / 1_000_000);
-    } catch (RemoteCluster.HostBusyException e) {
+    } catch (RemoteCluster.HostBusyException _) {
       return BUSY_HOST_RETRY_MILLIS;
     } catch (IOException e) {
       source.resetComparison();

@@ -112,7 +112,7 @@ public final class ClusterDiagnosis {
             && !host.getTlsProblemsList().contains(error)
             && !host.getScrub().getProblemsList().contains(error)) {
           byCause
-              .computeIfAbsent(new Cause(failure.getWork(), error), any -> new ArrayList<>())
+              .computeIfAbsent(new Cause(failure.getWork(), error), _ -> new ArrayList<>())
               .add(Map.entry(group.getGroup(), failure));
         }
       }
@@ -271,7 +271,7 @@ public final class ClusterDiagnosis {
     Map<String, Set<String>> nodesByValue = new TreeMap<>();
     all.forEach(one ->
         nodesByValue
-            .computeIfAbsent(String.valueOf(value.apply(one)), any -> new TreeSet<>())
+            .computeIfAbsent(String.valueOf(value.apply(one)), _ -> new TreeSet<>())
             .add(node.apply(one)));
     reportIf(
         kind,

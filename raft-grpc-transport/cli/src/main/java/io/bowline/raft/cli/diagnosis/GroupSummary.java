@@ -32,7 +32,7 @@ public record GroupSummary(
     GroupCondition.all(survey).forEach(group -> rows.put(group.id(), row(group)));
     for (HostView host : survey.hosts()) {
       for (ClosedReplicaView replica : host.getInventory().getClosedList()) {
-        rows.computeIfAbsent(replica.getGroup(), id -> rowOfClosedGroup(replica))
+        rows.computeIfAbsent(replica.getGroup(), _ -> rowOfClosedGroup(replica))
             .closed()
             .add(host.getNode());
       }

@@ -163,7 +163,7 @@ public final class LogCommand {
   private static boolean isArchive(Path directory) {
     try {
       return Archive.isArchive(FileDisk.forReading(), directory);
-    } catch (IOException unreadable) {
+    } catch (IOException _) {
       return false; // reading it as a log reports the error
     }
   }

@@ -238,8 +238,7 @@ public final class RestoreCommand implements Callable<Integer> {
     ObjDoubleConsumer<String> progress =
         (step, fraction) ->
             steps
-                .computeIfAbsent(
-                    step, any -> new ProgressLines(spec.commandLine().getErr()::println))
+                .computeIfAbsent(step, _ -> new ProgressLines(spec.commandLine().getErr()::println))
                 .update(step, fraction, "");
     try (plan) {
       plan.keepSettings(newGroup::override);

@@ -17,7 +17,7 @@ final class TimeConverter implements CommandLine.ITypeConverter<Instant> {
             .replaceFirst("([-+]\\d\\d)(\\d\\d)$", "$1:$2");
     try {
       return OffsetDateTime.parse(iso).toInstant();
-    } catch (DateTimeParseException e) {
+    } catch (DateTimeParseException _) {
       boolean lacksZone = iso.matches("[\\d-]{10}T[\\d:.]{5,}");
       throw new CommandLine.TypeConversionException(
           "'%s' is %s: write %sZ for UTC, or give an offset, as in %3$s+01:00"

@@ -27,7 +27,7 @@ public final class CommandHelp {
   public static void install(CommandLine root) {
     String prefix = root.getCommandName() + " ";
     decorate(root.getCommandSpec(), examples().stream().map(prefix::concat).toList());
-    root.setParameterExceptionHandler((error, arguments) -> printUsageError(error));
+    root.setParameterExceptionHandler((error, _) -> printUsageError(error));
   }
 
   /** Returns the arguments of each example, most important first. */

@@ -26,8 +26,8 @@ public final class ProgressBars {
             .setStyle(ProgressBarStyle.ASCII);
     if (!CommandLine.Help.Ansi.AUTO.enabled()) {
       ProgressLines lines = new ProgressLines(System.err::println);
-      builder.setConsumer(new DelegatingProgressBarConsumer(rendered -> {}, 0));
-      builder.setRenderer((state, width) -> {
+      builder.setConsumer(new DelegatingProgressBarConsumer(_ -> {}, 0));
+      builder.setRenderer((state, _) -> {
         lines.update(name, state.getNormalizedProgress(), state.getExtraMessage());
         return "";
       });

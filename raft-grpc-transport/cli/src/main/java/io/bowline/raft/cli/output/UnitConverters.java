@@ -56,7 +56,7 @@ public final class UnitConverters {
       return text.matches("[-+]?\\d+")
           ? Duration.ofNanos(defaultUnit.toNanos(Long.parseLong(text)))
           : Units.parseDuration(text);
-    } catch (NumberFormatException e) {
+    } catch (NumberFormatException _) {
       throw new TypeConversionException("'" + text + "' is too large: use a duration such as 10m");
     } catch (IllegalArgumentException e) {
       throw new TypeConversionException(e.getMessage());

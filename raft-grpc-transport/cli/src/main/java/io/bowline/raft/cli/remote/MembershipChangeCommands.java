@@ -78,12 +78,12 @@ public abstract class MembershipChangeCommands {
   final AdminOutcome sendToLeader(Function<GroupView, AdminRequest.Builder> request)
       throws InterruptedException {
     try (GrpcAdmin admin = remote.connect()) {
-      return new AdminRequestRunner(remote, admin, timeout).run(request, part -> {});
+      return new AdminRequestRunner(remote, admin, timeout).run(request, _ -> {});
     }
   }
 
   private int change(ChangeOptions options, WishStep.Builder step) throws InterruptedException {
-    return change(options, group -> step);
+    return change(options, _ -> step);
   }
 
   private int change(ChangeOptions options, Function<GroupView, WishStep.Builder> step)
@@ -175,7 +175,7 @@ public abstract class MembershipChangeCommands {
       throws InterruptedException {
     return changeAtOnce(
         options,
-        group -> ids.stream().map(id -> step(WishStep.Kind.PROMOTE, id.strip()).build()).toList());
+        _ -> ids.stream().map(id -> step(WishStep.Kind.PROMOTE, id.strip()).build()).toList());
   }
 
   @Command(name = "demote", description = "Demotes a voter to learner.")
@@ -343,6 +343,6 @@ public abstract class MembershipChangeCommands {
 
   @Command(description = "Cancels the pending membership change, regardless of who requested it.")
   public int cancel() throws InterruptedException {
-    return remote.printOutcome(sendToLeader(group -> AdminRequest.newBuilder().setCancel(true)));
+    return remote.printOutcome(sendToLeader(_ -> AdminRequest.newBuilder().setCancel(true)));
   }
 }

@@ -95,7 +95,7 @@ public final class Follower implements AutoCloseable {
     for (StreamKey subject : wanted) {
       streams.computeIfAbsent(
           subject,
-          any ->
+          _ ->
               readers.submit(() ->
                   admin.ask(
                       subject.address(),

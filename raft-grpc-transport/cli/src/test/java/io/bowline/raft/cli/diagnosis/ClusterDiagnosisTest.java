@@ -175,7 +175,7 @@ class ClusterDiagnosisTest {
 
   @Test
   void healthyClusterHasNoFindings() {
-    assertThat(findings(100, host -> {})).isEmpty();
+    assertThat(findings(100, _ -> {})).isEmpty();
   }
 
   @Test
@@ -249,7 +249,7 @@ class ClusterDiagnosisTest {
 
   @Test
   void reportsHostProblems() {
-    assertThat(findings(-2_500, host -> {}))
+    assertThat(findings(-2_500, _ -> {}))
         .singleElement()
         .asString()
         .contains("clock of n1 is 2.5 s behind");

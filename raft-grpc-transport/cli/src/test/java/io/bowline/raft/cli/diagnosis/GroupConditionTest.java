@@ -46,11 +46,11 @@ class GroupConditionTest {
     GroupCondition sick =
         condition(led.andThen((id, view) -> view.setTrouble(id.equals("n2") ? "behind" : "")));
     GroupCondition joint =
-        condition(led.andThen((id, view) -> view.getMembersBuilder(1).setRole("LEAVING")));
+        condition(led.andThen((_, view) -> view.getMembersBuilder(1).setRole("LEAVING")));
 
     assertThat(condition(led).servesWithout("n3")).isTrue();
     assertThat(condition(led).servesWithout("n1")).as("the leader").isFalse();
-    assertThat(condition((id, view) -> {}).servesWithout("n3")).as("no leader").isFalse();
+    assertThat(condition((_, _) -> {}).servesWithout("n3")).as("no leader").isFalse();
     assertThat(sick.servesWithout("n2")).isTrue();
     assertThat(sick.servesWithout("n3")).isFalse();
     assertThat(joint.servesWithout("n3")).isFalse();
@@ -73,7 +73,7 @@ class GroupConditionTest {
 
   @Test
   void missingLeaderIsExplainedByLostDatabasesOnlyIfTheyAreLost() {
-    GroupCondition intact = condition((id, view) -> view.setDatabaseBytes(1));
+    GroupCondition intact = condition((_, view) -> view.setDatabaseBytes(1));
     GroupCondition lost =
         condition((id, view) -> view.setDatabaseBytes(0).setApplied(id.equals("n3") ? 95 : 0));
 
@@ -84,8 +84,7 @@ class GroupConditionTest {
   @Test
   void lostMajorityNamesOnlyVotersAndSaysWhichHostsRunEmpty() {
     List<Survey.Answer> answers = new ArrayList<>();
-    answers.add(
-        answer("n1", (id, view) -> view.addMembersBuilder().setId("n4").setRole("LEARNER")));
+    answers.add(answer("n1", (_, view) -> view.addMembersBuilder().setId("n4").setRole("LEARNER")));
     for (String empty : List.of("n2", "n3", "n4")) {
       answers.add(
           new Survey.Answer(empty + ":1", HostView.newBuilder().setNode(empty).build(), "", 0));

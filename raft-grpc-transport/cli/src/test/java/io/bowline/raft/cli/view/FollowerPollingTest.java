@@ -25,7 +25,7 @@ class FollowerPollingTest {
         };
 
     try (GrpcAdmin admin = GrpcAdmin.plaintext();
-        Follower follower = new Follower(admin, "", failingOnce, event -> {})) {
+        Follower follower = new Follower(admin, "", failingOnce, _ -> {})) {
       await()
           .atMost(Duration.ofMinutes(1))
           .untilAsserted(() -> assertThat(follower.latestSurvey()).isSameAs(survey));

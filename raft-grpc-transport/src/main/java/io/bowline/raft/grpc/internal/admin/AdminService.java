@@ -69,7 +69,7 @@ public final class AdminService {
             RpcMethods.serverMethod(RpcMethods.ADMIN, RpcMethods.ASK),
             admission.guard(
                 AccessControl.Endpoint.ADMIN,
-                (call, headers, inbound) -> {
+                (call, _, inbound) -> {
                   AdminReplyStream stream =
                       new AdminReplyStream(
                           call, (of, bytes) -> onRequest(context, inbound, of, bytes));

@@ -56,7 +56,7 @@ public final class InboundClientStream extends ServerCall.Listener<byte[]>
             RpcMethods.serverMethod(RpcMethods.CLIENT, RpcMethods.REQUESTS),
             admission.guard(
                 AccessControl.Endpoint.CLIENT,
-                (call, headers, inbound) -> {
+                (call, _, inbound) -> {
                   InboundClientStream stream = new InboundClientStream(context, call, inbound);
                   inbound.setCloseHandler(reason -> stream.end(Status.FAILED_PRECONDITION, reason));
                   call.sendHeaders(new Metadata());

@@ -22,7 +22,7 @@ public final class AcceptedStream {
   final int id;
   public final Caller caller;
   private final long openedNanos = System.nanoTime();
-  private Consumer<String> closeHandler = reason -> {};
+  private Consumer<String> closeHandler = _ -> {};
   private @Nullable SlowMessageTracer slowMessages;
   private long received;
   private long retainedBytes;

@@ -280,7 +280,7 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
   public void execute(Runnable task) {
     try {
       channel.eventLoop().execute(task);
-    } catch (RejectedExecutionException closed) {
+    } catch (RejectedExecutionException _) {
       // The task can be dropped, because the transport and this connection are closed.
     }
   }

@@ -79,7 +79,7 @@ public final class DependencyCheck {
     try {
       Class.forName(className, false, loader);
       return true;
-    } catch (ClassNotFoundException e) {
+    } catch (ClassNotFoundException _) {
       return false;
     }
   }
@@ -92,7 +92,7 @@ public final class DependencyCheck {
               .getMethod("getGrpcBuildVersion")
               .invoke(null);
       return (String) build.getClass().getMethod("getImplementationVersion").invoke(build);
-    } catch (ReflectiveOperationException | LinkageError | RuntimeException e) {
+    } catch (ReflectiveOperationException | LinkageError | RuntimeException _) {
       return null;
     }
   }

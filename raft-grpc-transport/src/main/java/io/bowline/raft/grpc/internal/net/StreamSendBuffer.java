@@ -253,7 +253,7 @@ public final class StreamSendBuffer<T> {
   private void transmit(List<T> batch) {
     try {
       sink.transmit(batch);
-    } catch (IllegalStateException cancelled) {
+    } catch (IllegalStateException _) {
       close(); // Another thread cancelled the call; gRPC notifies the stream's listener.
     }
   }

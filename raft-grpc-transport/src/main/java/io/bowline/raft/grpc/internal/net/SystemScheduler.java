@@ -28,7 +28,7 @@ public final class SystemScheduler implements Scheduler {
     try {
       Future<?> scheduled = executor.schedule(() -> run(task), nanos, TimeUnit.NANOSECONDS);
       assert scheduled != null; // The future is unused because run() logs all failures.
-    } catch (RejectedExecutionException closed) {
+    } catch (RejectedExecutionException _) {
       // The transport is closed, so the task is no longer needed.
     }
   }

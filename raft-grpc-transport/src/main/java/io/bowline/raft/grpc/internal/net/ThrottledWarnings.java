@@ -113,7 +113,7 @@ public final class ThrottledWarnings {
    */
   private synchronized long admit(
       String event, @Nullable String address, String reason, int lines) {
-    Window window = windows.computeIfAbsent(event, any -> new Window());
+    Window window = windows.computeIfAbsent(event, _ -> new Window());
     long now = nanoTime.getAsLong();
     if (window.reasons.isEmpty() || now - window.beganNanos >= WINDOW_NANOS) {
       window.beganNanos = now;
@@ -149,8 +149,7 @@ public final class ThrottledWarnings {
   private synchronized long repeatCount(String key) {
     boolean first = !seen.containsKey(key);
     long suppressed =
-        seen.computeIfAbsent(key, any -> new LogThrottle(WINDOW_NANOS))
-            .acquire(nanoTime.getAsLong());
+        seen.computeIfAbsent(key, _ -> new LogThrottle(WINDOW_NANOS)).acquire(nanoTime.getAsLong());
     return first || suppressed == LogThrottle.SUPPRESSED ? suppressed : suppressed + 1;
   }
 }

@@ -120,7 +120,7 @@ final class EntrySplitter {
       if (rest == null) {
         waiting.remove();
         waitingPerGroup.computeIfPresent(
-            first.group(), (group, count) -> count == 1 ? null : count - 1);
+            first.group(), (_, count) -> count == 1 ? null : count - 1);
       }
     }
   }

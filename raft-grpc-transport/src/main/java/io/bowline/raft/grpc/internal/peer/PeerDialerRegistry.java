@@ -94,7 +94,7 @@ public final class PeerDialerRegistry {
     Set<NodeId> peers = new LinkedHashSet<>(now.keySet());
     peers.addAll(before == null ? Set.of() : before.keySet());
     for (NodeId peer : peers) {
-      PeerConnections to = connections.computeIfAbsent(peer, any -> new PeerConnections());
+      PeerConnections to = connections.computeIfAbsent(peer, _ -> new PeerConnections());
       List<String> wanted = now.get(peer);
       if (wanted != null) {
         to.addressRefCounts.merge(wanted, 1, Integer::sum);
@@ -104,7 +104,7 @@ public final class PeerDialerRegistry {
       }
       if (before != null && before.containsKey(peer)) {
         to.addressRefCounts.computeIfPresent(
-            before.get(peer), (addresses, count) -> count == 1 ? null : count - 1);
+            before.get(peer), (_, count) -> count == 1 ? null : count - 1);
       }
       reconcile(peer, to, group);
     }

@@ -157,7 +157,7 @@ public final class TransportContext {
       if (held.tryLock(CALLBACK_TIMEOUT_NANOS, TimeUnit.NANOSECONDS)) {
         held.unlock();
       }
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }

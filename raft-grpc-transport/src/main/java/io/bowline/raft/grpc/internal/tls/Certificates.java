@@ -62,7 +62,7 @@ public final class Certificates {
   public static @Nullable X509Certificate peerCertificate(@Nullable SSLSession session) {
     try {
       return session == null ? null : (X509Certificate) session.getPeerCertificates()[0];
-    } catch (SSLPeerUnverifiedException none) {
+    } catch (SSLPeerUnverifiedException _) {
       return null;
     }
   }

@@ -51,7 +51,7 @@ public final class CipherWarmup {
         new DaemonThreadFactory("bowline-cipher-warmup")
             .newThread(() -> run(CipherWarmup::newCipher))
             .start();
-      } catch (OutOfMemoryError noThread) {
+      } catch (OutOfMemoryError _) {
         // The warm-up is optional, and must not fail the caller's connection.
       }
     }

@@ -43,7 +43,7 @@ final class DerValue {
     try {
       DerValue value = parse(der);
       return value.tag == SEQUENCE && value.children().size() >= 2;
-    } catch (IllegalArgumentException malformed) {
+    } catch (IllegalArgumentException _) {
       return false;
     }
   }

@@ -151,7 +151,7 @@ public final class IdentityMapper {
           .flatMap(Collection::stream)
           .filter(name -> name.get(0).equals(type))
           .map(name -> String.valueOf(name.get(1)));
-    } catch (CertificateParsingException e) {
+    } catch (CertificateParsingException _) {
       return Stream.empty();
     }
   }

@@ -40,7 +40,7 @@ public final class KeySources {
    * Returns the source for a client without a certificate. It loads null and reports no problem.
    */
   public static CredentialSource<CertifiedKey> none() {
-    return () -> new Content<>(List.of(), problems -> null);
+    return () -> new Content<>(List.of(), _ -> null);
   }
 
   public CredentialSource<CertifiedKey> files(Path certificate, @Nullable Path key) {

@@ -57,9 +57,9 @@ final class PrivateKeyDecryptor {
         throw new BadPaddingException();
       }
       return key;
-    } catch (BadPaddingException e) {
+    } catch (BadPaddingException _) {
       throw new CredentialException("cannot be decrypted: keyPassword is wrong");
-    } catch (NoSuchAlgorithmException e) {
+    } catch (NoSuchAlgorithmException _) {
       throw unsupported("an algorithm that this JDK lacks");
     }
   }

@@ -30,7 +30,7 @@ final class PrivateKeyParser {
     for (String algorithm : ALGORITHMS) {
       try {
         return KeyFactory.getInstance(algorithm).generatePrivate(spec);
-      } catch (InvalidKeySpecException otherAlgorithm) {
+      } catch (InvalidKeySpecException _) {
         // Each factory accepts only its own algorithm, so try the next.
       }
     }

@@ -57,7 +57,7 @@ public final class TrustSources {
       X509TrustManager manager = supplier.get();
       X509Certificate[] issuers = manager.getAcceptedIssuers();
       Trust trust = new Trust(issuers == null ? List.of() : List.of(issuers), manager);
-      return new Content<>(trust, problems -> trust);
+      return new Content<>(trust, _ -> trust);
     };
   }
 

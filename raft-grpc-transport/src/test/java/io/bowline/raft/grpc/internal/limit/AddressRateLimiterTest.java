@@ -28,7 +28,7 @@ class AddressRateLimiterTest {
     for (int count = 0; ; count++) {
       try {
         limiter.admit(address);
-      } catch (AccessControl.RejectedException refused) {
+      } catch (AccessControl.RejectedException _) {
         return count;
       }
     }

@@ -15,7 +15,7 @@ class FrameRateLimiterTest {
   @Test
   void oneByteFrameAfterFullFrameIsAllowed() {
     assertThat(IntStream.range(0, 100_000))
-        .allMatch(message ->
+        .allMatch(_ ->
             limiter.allowFrame(FrameRateLimiter.DATA, 16_384)
                 && limiter.allowFrame(FrameRateLimiter.DATA, 1));
   }
@@ -24,7 +24,7 @@ class FrameRateLimiterTest {
   void repeatedOneByteFramesAreLimited() {
     assertThat(
             IntStream.range(0, 1_000)
-                .filter(frame -> limiter.allowFrame(FrameRateLimiter.DATA, 1))
+                .filter(_ -> limiter.allowFrame(FrameRateLimiter.DATA, 1))
                 .count())
         .isEqualTo(256);
   }

@@ -17,11 +17,11 @@ class TlsHandshakeThreadTest {
     TlsHandshakeThread thread = new TlsHandshakeThread(Thread::new);
     CompletableFuture<Boolean> released = new CompletableFuture<>();
     List<Integer> ran = new CopyOnWriteArrayList<>();
-    Executor started = thread.newExecutor(reason -> {});
+    Executor started = thread.newExecutor(_ -> {});
     started.execute(released::join);
     for (int i = 1; i <= waiting; i++) {
       int number = i;
-      thread.newExecutor(reason -> {}).execute(() -> ran.add(number));
+      thread.newExecutor(_ -> {}).execute(() -> ran.add(number));
     }
     started.execute(() -> ran.add(0));
 

@@ -123,7 +123,7 @@ class HelloValidatorTest {
     TestHost n1 = startWithManualClock("n1").serve();
     TestHost n2 = start("n2").serve();
     String reason = "n1 is not a member of main";
-    n2.refusalPolicy = directory -> reason;
+    n2.refusalPolicy = _ -> reason;
 
     n1.setPeers(n2);
 
@@ -139,11 +139,11 @@ class HelloValidatorTest {
   void refusedHandshakeIsRetriedUntilAccepted() throws IOException {
     TestHost n1 = startWithManualClock("n1").serve();
     TestHost n2 = start("n2").serve();
-    n2.refusalPolicy = directory -> "not yet";
+    n2.refusalPolicy = _ -> "not yet";
     n1.setPeers(n2);
     await().until(() -> !warnings.containing("refused by a peer", "not yet").isEmpty());
 
-    n2.refusalPolicy = directory -> null;
+    n2.refusalPolicy = _ -> null;
 
     clock.advanceUntil(() -> !n1.connected.isEmpty());
     clock.advanceUntil(() -> n1.send(n2, vote(n1)));

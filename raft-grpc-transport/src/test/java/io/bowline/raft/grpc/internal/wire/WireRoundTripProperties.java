@@ -70,7 +70,7 @@ class WireRoundTripProperties {
     for (Packet packet : PeerBatchCodec.decode(bytes, from)) {
       ((Message.AppendEntries) ((Packet.Raft) packet).message())
           .entries()
-          .writeTo((array, offset, length) -> retains.add(array == bytes));
+          .writeTo((array, _, _) -> retains.add(array == bytes));
     }
 
     assertThat(retains).containsExactly(false, true);

@@ -17,7 +17,7 @@ public final class LastKeyRegister implements QueryableStateMachine<byte[], Long
   /** Returns 1 if the request is the last key written, otherwise 0. A watch waits for 1. */
   public static final QueryType<String, Long> IS_LAST =
       QueryType.of("is-last", Codec.utf8(), Codec.int64())
-          .waitingOn(key -> key, (key, isLast) -> isLast == 1);
+          .waitingOn(key -> key, (_, isLast) -> isLast == 1);
 
   private String last = "";
 

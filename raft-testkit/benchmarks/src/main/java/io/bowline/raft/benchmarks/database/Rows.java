@@ -60,7 +60,7 @@ final class Rows implements RocksApplication<byte[], Long> {
 
   @Override
   public List<RocksQuery<?, ?>> queries() {
-    return List.of(RocksQuery.scan(SCAN, (view, request) -> view.scan(ROWS).count()));
+    return List.of(RocksQuery.scan(SCAN, (view, _) -> view.scan(ROWS).count()));
   }
 
   /** Reports how many consecutive keys of each table, from 0, have the right value. */

@@ -75,12 +75,12 @@ final class MultiGroupBenchNode {
 
   private void open(Path data, Map<GroupId, Membership> groups, boolean isShared, boolean resume)
       throws RaftException {
-    GroupFactory factory = (on, group) -> groupBuilder(group);
+    GroupFactory factory = (_, group) -> groupBuilder(group);
     StorageOptions options = StorageOptions.defaults();
     if (isShared && resume) {
       var _ =
           host.resumeDirectory(data, options, factory)
-              .resumeAll(count -> {})
+              .resumeAll(_ -> {})
               .thenAccept(
                   outcome -> System.err.println("groups opened; failures: " + outcome.problems()));
       return;

@@ -132,7 +132,7 @@ final class MultiGroupCluster implements AutoCloseable {
   RaftClient<byte[], Long> client(int group) {
     return clients.computeIfAbsent(
         group,
-        any ->
+        _ ->
             RaftClient.builder()
                 .cluster(ClusterId.of(BenchNode.CLUSTER))
                 .group(MultiGroupBenchNode.group(group))

@@ -95,7 +95,7 @@ final class Attacker {
     while (!stopped) {
       try {
         attemptOnce();
-      } catch (IOException refused) {
+      } catch (IOException _) {
         // The node is expected to reject hostile connections, so ignore the error and reconnect.
       } finally {
         connections.forEach(RawHttp2Connection::close);
@@ -207,7 +207,7 @@ final class Attacker {
       for (int missing = 1_000 - connections.size(); missing > 0 && !stopped; missing--) {
         try {
           connect().write(new byte[] {22, 3, 1, 63, 0});
-        } catch (IOException refused) {
+        } catch (IOException _) {
           // Ignore the error here, because the next write on this connection fails too.
         }
       }
@@ -215,7 +215,7 @@ final class Attacker {
       for (RawHttp2Connection line : List.copyOf(connections)) {
         try {
           line.write(new byte[1]);
-        } catch (IOException closed) {
+        } catch (IOException _) {
           line.close();
           connections.remove(line);
         }

@@ -220,7 +220,7 @@ final class RawHttp2Connection implements AutoCloseable {
         .start(() -> {
           try {
             socket.getInputStream().transferTo(OutputStream.nullOutputStream());
-          } catch (IOException ended) {
+          } catch (IOException _) {
             close();
           }
         });

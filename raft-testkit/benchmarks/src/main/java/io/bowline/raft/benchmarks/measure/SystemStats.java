@@ -54,7 +54,7 @@ public final class SystemStats {
   private static String readThreadFile(Path thread, String name) {
     try {
       return Files.readString(thread.resolve(name));
-    } catch (IOException e) {
+    } catch (IOException _) {
       return ""; // The thread has exited.
     }
   }
@@ -136,7 +136,7 @@ public final class SystemStats {
   private static String target(Path descriptor) {
     try {
       return Files.readSymbolicLink(descriptor).toString();
-    } catch (IOException e) {
+    } catch (IOException _) {
       return ""; // The descriptor was closed concurrently.
     }
   }

@@ -108,7 +108,7 @@ public final class OverloadBenchmark extends Benchmark {
     return RaftHost.builder()
         .cluster(ClusterId.of("bench"))
         .node(NodeId.of("n1"))
-        .metrics((group, node) -> waiting)
+        .metrics((_, _) -> waiting)
         .disk(slow == Bottleneck.DISK ? new SlowDisk(disk, (long) capacity * payloadBytes) : disk)
         .transport(GrpcTransport.builder().plaintext().listen(address).build())
         .open();

@@ -220,7 +220,7 @@ public final class RecoveryBenchmark extends Benchmark {
     try {
       Files.writeString(DROP_CACHES, "1");
       return true;
-    } catch (IOException e) {
+    } catch (IOException _) {
       return false;
     }
   }
@@ -281,7 +281,7 @@ public final class RecoveryBenchmark extends Benchmark {
     new FileDisk()
         .scan(
             List.of(files),
-            (path, file) -> {
+            (_, file) -> {
               long at = 0;
               while (at < file.size()) {
                 at += file.read(part.clear(), at);

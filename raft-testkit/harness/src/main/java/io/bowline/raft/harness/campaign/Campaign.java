@@ -54,7 +54,7 @@ public final class Campaign {
     private Set<FaultArea> areas = EnumSet.allOf(FaultArea.class);
     private int nodes;
     private int workers = 1;
-    private Consumer<CampaignProgress> progress = state -> {};
+    private Consumer<CampaignProgress> progress = _ -> {};
 
     private @Nullable Consumer<CampaignFailure> failures;
 
@@ -162,7 +162,7 @@ public final class Campaign {
     while (thread.isAlive()) {
       try {
         thread.join();
-      } catch (InterruptedException e) {
+      } catch (InterruptedException _) {
         interrupted = true;
       }
     }

@@ -45,7 +45,7 @@ public final class ConvergenceChecks {
 
   /** Starts all pods, which must become ready whatever their lists, and then delivers the list. */
   public void awaitList() {
-    operator.scale(slot -> true);
+    operator.scale(_ -> true);
     await("admitted all hosts", () -> operator.mayEvict() && hasMembers(cluster.size()));
     operator.deliverList();
     simulation.run(Duration.ofSeconds(2)); // a change toward an older list may have started
@@ -73,7 +73,7 @@ public final class ConvergenceChecks {
     if (operator.list().size() < cluster.size()) {
       operator.scale(slot -> operator.list().contains(cluster.id(slot)));
       await("dropped the unlisted hosts", () -> follows(operator.list().size()));
-      operator.scale(slot -> true);
+      operator.scale(_ -> true);
       await("taken the dropped hosts back", () -> follows(cluster.size()));
     }
   }
@@ -87,7 +87,7 @@ public final class ConvergenceChecks {
     operator.bootstrap(cluster.slot(Collections.min(operator.list())));
     await("answered the call for a bootstrap", operator::hasCallEnded);
     simulation.run(Duration.ofSeconds(1));
-    operator.scale(slot -> true);
+    operator.scale(_ -> true);
     simulation.run(Duration.ofSeconds(3));
     if (cluster.protocol().bootstrap().isComplete(absent)) {
       throw simulation.failure("FORMS_ON_REQUEST", "empty hosts formed a group outside a call");

@@ -110,7 +110,7 @@ final class ChildJvm implements AutoCloseable {
           lines.add(line.substring(MESSAGE_PREFIX.length()));
         }
       }
-    } catch (IOException e) {
+    } catch (IOException _) {
       // The child was killed. Treat this as the end of the stream.
     }
     lines.add("");
@@ -150,7 +150,7 @@ final class ChildJvm implements AutoCloseable {
       for (String line = in.readLine(); line != null; line = in.readLine()) {
         received.add(line);
       }
-    } catch (IOException e) {
+    } catch (IOException _) {
       // Treat a read error as the parent's exit.
     }
     Runtime.getRuntime().halt(1);

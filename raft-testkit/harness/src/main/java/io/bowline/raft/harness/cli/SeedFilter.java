@@ -16,7 +16,7 @@ import java.util.stream.LongStream;
  * @param isAimed whether that is a rare kind, such as one scripted case
  */
 record SeedFilter(LongPredicate selects, boolean isAimed) {
-  static final SeedFilter ALL = new SeedFilter(seed -> true, false);
+  static final SeedFilter ALL = new SeedFilter(_ -> true, false);
 
   private static final Map<String, SeedFilter> BY_NAME = filters();
 

@@ -110,7 +110,7 @@ record SeedRangeSummary(
           && read.part < read.parts) {
         return read;
       }
-    } catch (JsonParseException e) {
+    } catch (JsonParseException _) {
       // A file that cannot be parsed gets the same error below as any other invalid summary.
     }
     throw new IOException(file + " is not a summary written by `simulate --summary`");

@@ -103,7 +103,7 @@ public final class SimulationProcess {
       return true;
     } catch (ClassNotFoundException
         | UnmodifiableClassException
-        | UnsupportedOperationException e) {
+        | UnsupportedOperationException _) {
       return false;
     }
   }

@@ -56,7 +56,7 @@ final class LeaderBalanceChecks {
           .marks()
           .hitIf(moved.nextTerm() > 0, MultiGroupCoverage.LEADERSHIP_BALANCED);
     } else if (message instanceof HostMessage.StartTransfer move) {
-      List<Decision> own = decided.computeIfAbsent(slot, any -> new ArrayList<>());
+      List<Decision> own = decided.computeIfAbsent(slot, _ -> new ArrayList<>());
       Decision now = new Decision(move, cluster.simulation.now());
       // The same transfer order is sent to several hosts. Check and count only the first copy.
       if (!own.contains(now)) {

@@ -120,7 +120,7 @@ class ShrinkerTest {
 
   @Test
   void unreproducibleFailureKeepsOriginalPlan() {
-    Shrinker.Shrunk shrunk = shrink(plan -> false);
+    Shrinker.Shrunk shrunk = shrink(_ -> false);
 
     assertThat(shrunk.reproduced()).isFalse();
     assertThat(shrunk.failure().plan()).isEqualTo(RunPlan.of(7));

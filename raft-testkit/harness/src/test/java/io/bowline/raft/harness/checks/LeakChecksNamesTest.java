@@ -49,7 +49,7 @@ class LeakChecksNamesTest {
       return name.group(3).isEmpty()
           || Stream.of(type.getDeclaredFields())
               .anyMatch(field -> field.getName().equals(name.group(3)));
-    } catch (ClassNotFoundException e) {
+    } catch (ClassNotFoundException _) {
       return false;
     }
   }

@@ -67,7 +67,7 @@ class LeakChecksTest {
   @Test
   void detectsOversizedCollection() throws ReflectiveOperationException {
     Collection<Object> ended = collection("runtime", "parts", "reads", "confirmed");
-    IntStream.range(0, 24 + 2 * 8).forEach(read -> ended.add(List.of()));
+    IntStream.range(0, 24 + 2 * 8).forEach(_ -> ended.add(List.of()));
     assertThat(leak()).isNull();
 
     ended.add(List.of());

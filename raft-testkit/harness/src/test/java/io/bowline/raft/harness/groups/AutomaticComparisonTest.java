@@ -61,7 +61,7 @@ class AutomaticComparisonTest {
   /** How long each scan in the background takes. */
   private int scanSeconds;
 
-  private IntToLongFunction replyError = slot -> 0;
+  private IntToLongFunction replyError = _ -> 0;
 
   private final class Counter implements Replica<String, Long>, Snapshottable, ComparableState {
     final State state;
@@ -163,7 +163,7 @@ class AutomaticComparisonTest {
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {NodeEnvironment.class},
-            (proxy, method, arguments) ->
+            (_, method, arguments) ->
                 method.getReturnType() == Executor.class
                         && arguments != null
                         && arguments[0] == Stage.STATE
@@ -260,7 +260,7 @@ class AutomaticComparisonTest {
     RaftNode<String, Long> leader = cluster.leader(GROUP).node(GROUP);
     cluster.get(() -> leader.propose("add"));
     run(1);
-    replyError = slot -> 0;
+    replyError = _ -> 0;
   }
 
   @ParameterizedTest

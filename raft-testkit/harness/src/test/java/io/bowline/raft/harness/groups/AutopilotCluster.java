@@ -106,7 +106,7 @@ final class AutopilotCluster {
             machine.host().directory(hosts.directory(GROUP), DamageCluster.OPTIONS, factory);
         machine.describe(machine.host(), GROUP).storage(data.place(GROUP)).open();
         lastDirectory = data;
-        var _ = data.resumeAll(opened -> {});
+        var _ = data.resumeAll(_ -> {});
       }
     });
   }

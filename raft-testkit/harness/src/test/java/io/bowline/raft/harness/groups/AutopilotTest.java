@@ -210,21 +210,21 @@ class AutopilotTest {
                 Proxy.newProxyInstance(
                     getClass().getClassLoader(),
                     new Class<?>[] {NodeEnvironment.class},
-                    (proxy, method, args) ->
+                    (_, method, args) ->
                         method.getName().equals("blockedCalls")
                             ? detector
                             : method.invoke(real, args));
     List<String> log = new ArrayList<>();
     Callable<String> blocksForTenChecks =
         () -> {
-          var previous = GuardedLogger.divert((level, text) -> log.add(text.get()));
+          var previous = GuardedLogger.divert((_, text) -> log.add(text.get()));
           for (int i = 0; i < 10 && !checks.isEmpty(); i++) {
             checks.remove().run();
           }
           GuardedLogger.divert(previous);
           return listOf(1, 2, 3);
         };
-    cluster.settings = config -> AutopilotConfig.polling(blocksForTenChecks);
+    cluster.settings = _ -> AutopilotConfig.polling(blocksForTenChecks);
 
     cluster.start(1);
     cluster.run(2);

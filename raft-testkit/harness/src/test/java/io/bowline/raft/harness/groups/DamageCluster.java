@@ -81,8 +81,8 @@ final class DamageCluster {
   final Map<GroupId, ReferenceGroup> groups = new TreeMap<>();
 
   // These hooks apply to processes that start after they are set.
-  Consumer<RaftHost.Builder> hostOptions = builder -> {};
-  Consumer<GroupBuilder<String, Long>> groupOptions = builder -> {};
+  Consumer<RaftHost.Builder> hostOptions = _ -> {};
+  Consumer<GroupBuilder<String, Long>> groupOptions = _ -> {};
   UnaryOperator<NodeEnvironment> environmentWrapper = environment -> environment;
   UnaryOperator<Disk> diskWrapper = disk -> disk;
   UnaryOperator<Transport> transportWrapper = transport -> transport;
@@ -233,7 +233,7 @@ final class DamageCluster {
                 .flatMap(type -> Stream.of(type.getInterfaces()))
                 .distinct()
                 .toArray(Class<?>[]::new),
-            (proxy, method, arguments) -> {
+            (_, method, arguments) -> {
               try {
                 return method.invoke(machine, arguments);
               } catch (InvocationTargetException e) {

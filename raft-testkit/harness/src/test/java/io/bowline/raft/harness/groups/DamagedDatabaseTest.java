@@ -153,7 +153,7 @@ class DamagedDatabaseTest {
         (group, slot) ->
             databases
                 .computeIfAbsent(
-                    slot, any -> new SimulatedDatabase<>(() -> new PaddedState(group, slot)))
+                    slot, _ -> new SimulatedDatabase<>(() -> new PaddedState(group, slot)))
                 .recoverAfterCrash();
     RaftListener listener =
         new RaftListener() {
@@ -738,8 +738,8 @@ class DamagedDatabaseTest {
     long applied = status(damaged).lastApplied();
 
     cluster.get(() -> {
-      var hash = admin.hashState(applied, bytes -> {});
-      var _ = cluster.leader(GROUP).node(GROUP).admin().hashState(applied, bytes -> {});
+      var hash = admin.hashState(applied, _ -> {});
+      var _ = cluster.leader(GROUP).node(GROUP).admin().hashState(applied, _ -> {});
       return hash;
     });
     cluster.get(() -> admin.backup(OutputStream.nullOutputStream()));

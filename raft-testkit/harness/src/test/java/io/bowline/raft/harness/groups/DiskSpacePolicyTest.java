@@ -88,7 +88,7 @@ class DiskSpacePolicyTest {
           SimulatedDatabase<String, Long> database =
               databases.computeIfAbsent(
                   slot,
-                  any ->
+                  _ ->
                       new SimulatedDatabase<>(
                           () -> new PaddedState(new HashingStateMachine(group, slot))));
           database.setHeldBatchBytes(heldBatchBytes);
@@ -131,7 +131,7 @@ class DiskSpacePolicyTest {
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             database.getClass().getInterfaces(),
-            (proxy, method, args) -> {
+            (_, method, args) -> {
               if (method.getName().equals("estimatedSnapshotBytes")) {
                 return (long) STATE_BYTES;
               }

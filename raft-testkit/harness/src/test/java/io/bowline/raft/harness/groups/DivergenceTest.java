@@ -46,7 +46,7 @@ class DivergenceTest {
   private int raftMessagesSent;
 
   /** What the replica in a slot adds to each reply. */
-  private IntToLongFunction replyError = slot -> 0;
+  private IntToLongFunction replyError = _ -> 0;
 
   private final class Counter
       implements StateMachine<String, Long>, Snapshottable, ComparableState {
@@ -113,7 +113,7 @@ class DivergenceTest {
   }
 
   private void start() {
-    cluster.stateMachines = (group, slot) -> new Counter(slot);
+    cluster.stateMachines = (_, slot) -> new Counter(slot);
     cluster.transportWrapper = this::counting;
     cluster.machines.forEach(Machine::start);
     cluster.awaitHealthy();
@@ -125,7 +125,7 @@ class DivergenceTest {
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {Transport.class},
-            (proxy, method, given) -> {
+            (_, method, given) -> {
               if (method.getName().equals("send")) {
                 raftMessagesSent++;
               } else if (method.getName().equals("sendHostMessage")
@@ -171,7 +171,7 @@ class DivergenceTest {
     write(70); // until reports have slowed down to one a minute
     assertThat(events).noneMatch(event -> event.kind() == RaftEvent.Kind.DIVERGENCE);
 
-    replyError = slot -> System.nanoTime();
+    replyError = _ -> System.nanoTime();
     cluster.get(() -> usesSession ? session.propose("add") : leader.propose("add"));
     run(62);
 
@@ -190,7 +190,7 @@ class DivergenceTest {
     counters[1].hidden = 1; // until the restart
     replyError = slot -> slot == 1 ? 1 : 0;
     write(2);
-    replyError = slot -> 0;
+    replyError = _ -> 0;
     write(20);
 
     assertThat(divergedFrom(0)).containsExactly("n2");
@@ -270,7 +270,7 @@ class DivergenceTest {
     cluster.simulation.run(() -> {
       var _ = leader.propose("add");
       for (int slot = 0; slot < 3; slot++) {
-        calls.add(node(slot).admin().hashState(after, bytes -> {}));
+        calls.add(node(slot).admin().hashState(after, _ -> {}));
       }
       var _ = leader.propose("add");
     });
@@ -314,9 +314,9 @@ class DivergenceTest {
     start();
     RaftNode<String, Long> follower = node((cluster.leader(GROUP).slot + 1) % 3);
     CompletableFuture<Outcome<StateHash>> first =
-        follower.admin().within(Duration.ofSeconds(2)).hashState(0, bytes -> {});
+        follower.admin().within(Duration.ofSeconds(2)).hashState(0, _ -> {});
 
-    assertThat(refusal(cluster.get(() -> follower.admin().hashState(0, bytes -> {}))))
+    assertThat(refusal(cluster.get(() -> follower.admin().hashState(0, _ -> {}))))
         .isInstanceOf(Refusal.Overloaded.class);
     assertThat(refusal(cluster.get(() -> first))).isInstanceOf(Refusal.TimedOut.class);
     assertThat(hashStates()).allMatch(Outcome::hasReply);
@@ -330,7 +330,7 @@ class DivergenceTest {
     List<CompletableFuture<?>> closing = new ArrayList<>();
     counter.onCapture = () -> closing.add(closeAtOnce(leader));
 
-    CompletableFuture<Outcome<StateHash>> hash = leader.admin().hashState(0, bytes -> {});
+    CompletableFuture<Outcome<StateHash>> hash = leader.admin().hashState(0, _ -> {});
     cluster.await("the state is captured", () -> !closing.isEmpty());
     cluster.get(() -> closing.get(0));
 

@@ -36,7 +36,7 @@ class DrainHostTest {
   }
 
   private HostDrain drain(Machine machine) {
-    return cluster.get(() -> machine.host().drain(TIMEOUT, now -> {}));
+    return cluster.get(() -> machine.host().drain(TIMEOUT, _ -> {}));
   }
 
   private static long ledGroups(Machine machine) {
@@ -174,7 +174,7 @@ class DrainHostTest {
   void soleVoterIsReportedAndUndrainEndsTheWait() {
     cluster = new DamageCluster(1, Layout.GROUP_DIRECTORY, 1, 1);
     Machine only = start();
-    assertThatThrownBy(() -> only.host().drain(Duration.ZERO, now -> {}).join())
+    assertThatThrownBy(() -> only.host().drain(Duration.ZERO, _ -> {}).join())
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("timeout");
     assertThat(drain(only).problems()).containsEntry(GROUP, "this host is the only voter");
@@ -182,7 +182,7 @@ class DrainHostTest {
 
     HostDrain interrupted =
         cluster.get(() -> {
-          CompletableFuture<HostDrain> call = only.host().drain(Duration.ofDays(1), now -> {});
+          CompletableFuture<HostDrain> call = only.host().drain(Duration.ofDays(1), _ -> {});
           only.host().undrain();
           return call;
         });

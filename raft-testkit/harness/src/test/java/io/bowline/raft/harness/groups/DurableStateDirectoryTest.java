@@ -34,7 +34,7 @@ class DurableStateDirectoryTest {
   void frequentRestartsDoNotPreventSnapshots(Layout layout) {
     DamageCluster cluster = new DamageCluster(1, layout, 1, 1);
     var database = new DurableHashingStateMachine(requireNonNull(cluster.groups.get(GROUP)), 0);
-    cluster.stateMachines = (group, slot) -> database;
+    cluster.stateMachines = (_, _) -> database;
     cluster.groupOptions =
         group -> group.snapshots(SnapshotConfig.defaults().withEveryLogBytes(50_000));
     Machine machine = cluster.machines.get(0);
@@ -61,7 +61,7 @@ class DurableStateDirectoryTest {
 
     assertThat(
             HostRenewal.renew(
-                machine.disk.process(), directory, List.of(GROUP), new Prng(1), result -> {}))
+                machine.disk.process(), directory, List.of(GROUP), new Prng(1), _ -> {}))
         .allMatch(result -> result.refusal() == null);
     machine.disk.powerCut(0);
 

@@ -481,8 +481,7 @@ class EarlyApplyTest {
     cluster.hostOptions =
         host ->
             host.rebuildFromPeers(Duration.ZERO)
-                .metrics(
-                    (group, node) -> metrics.computeIfAbsent(node, any -> new RecordedMetrics()));
+                .metrics((_, node) -> metrics.computeIfAbsent(node, _ -> new RecordedMetrics()));
     cluster.stateMachines = (group, slot) -> stateMachine(state, group, slot);
     cluster.diskWrapper =
         disk ->
@@ -516,8 +515,7 @@ class EarlyApplyTest {
     SimulatedDatabase<String, Long> database =
         databases.computeIfAbsent(
             List.of(group.id, slot),
-            any ->
-                new SimulatedDatabase<>(() -> new Counter(new HashingStateMachine(group, slot))));
+            _ -> new SimulatedDatabase<>(() -> new Counter(new HashingStateMachine(group, slot))));
     database.setHeldBatchBytes(state == State.HOLDING_DATABASE ? heldBatchBytes : 0);
     return restartsInOneProcess ? database : database.recoverAfterCrash();
   }

@@ -65,7 +65,7 @@ class HostRecoveryTest {
     cluster.stateMachines =
         (group, slot) ->
             stores.computeIfAbsent(
-                group.id + "@" + slot, any -> new DurableHashingStateMachine(group, slot));
+                group.id + "@" + slot, _ -> new DurableHashingStateMachine(group, slot));
     fillAndCrashAll();
 
     assertThat(recover()).contains("recovers " + GROUP, "recovers " + OTHER);
@@ -105,7 +105,7 @@ class HostRecoveryTest {
             .map(StoredGroup::log)
             .toList();
 
-    HostRenewal.renew(survivor.disk.process(), directory, List.of(), random, result -> {});
+    HostRenewal.renew(survivor.disk.process(), directory, List.of(), random, _ -> {});
 
     assertThat(SharedLogInspection.of(survivor.disk.process(), directory))
         .map(StoredGroup::log)
@@ -113,7 +113,7 @@ class HostRecoveryTest {
     survivor.start();
     Map<NodeId, String> peers =
         Map.of(Names.id(0), Names.address(0), Names.id(1), Names.address(1));
-    cluster.get(() -> survivor.host().replaceLostReplicas(peers, Duration.ofMinutes(1), now -> {}));
+    cluster.get(() -> survivor.host().replaceLostReplicas(peers, Duration.ofMinutes(1), _ -> {}));
     cluster.awaitHealthy();
     assertThat(survivor.incarnation(GROUP).high()).isNotEqualTo(old.high());
   }
@@ -121,7 +121,7 @@ class HostRecoveryTest {
   @Test
   void renewedReplicaIsDestroyedOnlyWithItsOwnBootstrapId() throws IOException {
     fillAndCrashAll();
-    HostRenewal.renew(survivor.disk.process(), directory, List.of(), random, result -> {});
+    HostRenewal.renew(survivor.disk.process(), directory, List.of(), random, _ -> {});
     FoundingId own =
         SharedLogInspection.of(survivor.disk.process(), directory)
             .get(0)
@@ -161,8 +161,7 @@ class HostRecoveryTest {
     damaged.machines.forEach(Machine::start);
     if (hosts > 1) {
       Map<NodeId, String> peers = Map.of(Names.id(1), Names.address(1));
-      damaged.get(
-          () -> machine.host().replaceLostReplicas(peers, Duration.ofMinutes(1), now -> {}));
+      damaged.get(() -> machine.host().replaceLostReplicas(peers, Duration.ofMinutes(1), _ -> {}));
     }
     damaged.awaitHealthy();
     assertThat(machine.incarnation(GROUP)).isNotEqualTo(old);

@@ -54,7 +54,7 @@ class LeftoverReplicaTest {
         Proxy.newProxyInstance(
             Transport.class.getClassLoader(),
             new Class<?>[] {Transport.class},
-            (proxy, method, args) -> {
+            (_, method, args) -> {
               if (method.getName().equals("sendHostMessage")) {
                 hostMessages++;
               }

@@ -39,7 +39,7 @@ class LiveSnapshotTest {
   private Machine leader;
 
   /** Writes what follows the count. */
-  private StateSnapshot padding = out -> {};
+  private StateSnapshot padding = _ -> {};
 
   private int pauses;
   private boolean failsToCreate;
@@ -78,7 +78,7 @@ class LiveSnapshotTest {
 
   private void start(Layout layout) {
     cluster = new DamageCluster(1, layout, 3, 1);
-    cluster.stateMachines = (group, slot) -> counters[slot] = new Counter();
+    cluster.stateMachines = (_, slot) -> counters[slot] = new Counter();
     cluster.groupOptions =
         group -> group.snapshots(SnapshotConfig.defaults().withBytesPerSecond(1 << 20));
     cluster.environmentWrapper =
@@ -87,7 +87,7 @@ class LiveSnapshotTest {
                 Proxy.newProxyInstance(
                     getClass().getClassLoader(),
                     new Class<?>[] {NodeEnvironment.class},
-                    (proxy, method, arguments) -> {
+                    (_, method, arguments) -> {
                       pauses += method.getName().equals("pause") ? 1 : 0;
                       return method.invoke(real, arguments);
                     });

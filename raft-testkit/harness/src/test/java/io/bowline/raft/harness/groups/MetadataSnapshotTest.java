@@ -136,7 +136,7 @@ class MetadataSnapshotTest {
                     databases
                         .computeIfAbsent(
                             slot,
-                            any ->
+                            _ ->
                                 new SimulatedDatabase<>(() ->
                                     new LargeState(
                                         new HashingStateMachine(group, slot),
@@ -167,7 +167,7 @@ class MetadataSnapshotTest {
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             database.getClass().getInterfaces(),
-            (proxy, method, args) -> {
+            (_, method, args) -> {
               if (reportsLargeSize && method.getName().equals("estimatedSnapshotBytes")) {
                 return LARGE_BYTES;
               }
@@ -453,7 +453,7 @@ class MetadataSnapshotTest {
                 Proxy.newProxyInstance(
                     getClass().getClassLoader(),
                     new Class<?>[] {NodeEnvironment.class},
-                    (proxy, method, args) -> {
+                    (_, method, args) -> {
                       if (method.getName().equals("pause")) {
                         longestPause[0] = Math.max(longestPause[0], (long) args[0]);
                       }

@@ -113,7 +113,7 @@ class OldCommandsTest {
                 ? databases
                     .computeIfAbsent(
                         key(group.id, slot),
-                        any -> new SimulatedDatabase<>(() -> new Counter(group, slot)))
+                        _ -> new SimulatedDatabase<>(() -> new Counter(group, slot)))
                     .recoverAfterCrash()
                 : new Counter(group, slot);
     cluster.groupOptions =

@@ -51,9 +51,9 @@ class OutvotedReplicaTest {
   private final Counter[] counters = new Counter[5];
 
   /** What the replica in a slot adds to its count, and to its reply alone, for each command. */
-  private IntToLongFunction fee = slot -> 0;
+  private IntToLongFunction fee = _ -> 0;
 
-  private IntToLongFunction replyError = slot -> 0;
+  private IntToLongFunction replyError = _ -> 0;
   private int scans;
   private int openViews;
   private int hashedViews;
@@ -122,7 +122,7 @@ class OutvotedReplicaTest {
   }
 
   private void start() {
-    cluster.stateMachines = (group, slot) -> new Counter(slot);
+    cluster.stateMachines = (_, slot) -> new Counter(slot);
     cluster.machines.forEach(Machine::start);
     cluster.awaitHealthy();
   }
@@ -191,7 +191,7 @@ class OutvotedReplicaTest {
     long after = cluster.get(cluster.leader(GROUP).node(GROUP)::status).lastIndex();
     cluster.simulation.run(() -> {
       for (Machine machine : cluster.machines) {
-        var _ = machine.node(GROUP).admin().hashState(after, bytes -> {});
+        var _ = machine.node(GROUP).admin().hashState(after, _ -> {});
       }
     });
     run(2);
@@ -235,7 +235,7 @@ class OutvotedReplicaTest {
     compareStates();
     assertThat(outvoted()).containsExactly(odd);
 
-    fee = slot -> 0; // the replay is right now, but nothing has shown that yet
+    fee = _ -> 0; // the replay is right now, but nothing has shown that yet
     cluster.machines.forEach(Machine::start);
     assertRefusesCalls(odd);
     run(70);
@@ -254,7 +254,7 @@ class OutvotedReplicaTest {
   @Test
   void leaderWithholdsTheRepliesInFlightAndEndsItsTask() {
     List<String> tasks = new ArrayList<>();
-    cluster.groupOptions = builder -> builder.whileLeader(leadership -> () -> tasks.add("closed"));
+    cluster.groupOptions = builder -> builder.whileLeader(_ -> () -> tasks.add("closed"));
     start();
     Machine odd = cluster.leader(GROUP);
     RaftNode<String, Long> node = odd.node(GROUP);
@@ -303,7 +303,7 @@ class OutvotedReplicaTest {
     leader.crash();
     lagging.start();
     cluster.simulation.run(() -> {
-      var _ = lagging.host().drain(Duration.ofSeconds(1), progress -> {});
+      var _ = lagging.host().drain(Duration.ofSeconds(1), _ -> {});
     });
 
     cluster.await("the outvoted replica is elected", () -> isElected(odd));
@@ -380,8 +380,7 @@ class OutvotedReplicaTest {
 
   private boolean sendsSnapshotWithin(int seconds) {
     boolean[] sends = {false};
-    cluster.network.onSend(
-        (group, to, message) -> sends[0] |= message instanceof Message.SnapshotChunk);
+    cluster.network.onSend((_, _, message) -> sends[0] |= message instanceof Message.SnapshotChunk);
     run(seconds);
     return sends[0];
   }
@@ -411,7 +410,7 @@ class OutvotedReplicaTest {
   void autopilotLeavesNoMajorityOfOutvotedVoters() {
     AutopilotCluster piloted = new AutopilotCluster(Layout.GROUP_DIRECTORY, 1);
     cluster = piloted.hosts;
-    cluster.stateMachines = (group, slot) -> new Counter(slot);
+    cluster.stateMachines = (_, slot) -> new Counter(slot);
     piloted.settings = config -> config.withVoters(5);
     piloted.list(1, 2, 3, 4, 5);
     piloted.start(4, 5);
@@ -505,7 +504,7 @@ class OutvotedReplicaTest {
     cluster = new DamageCluster(seed, layout, voters, 1);
     start();
     SplittableRandom random = new SplittableRandom(seed);
-    replyError = slot -> random.nextInt(2);
+    replyError = _ -> random.nextInt(2);
     for (int i = 1; i <= minutes * 12; i++) {
       add(GROUP);
       run(5);

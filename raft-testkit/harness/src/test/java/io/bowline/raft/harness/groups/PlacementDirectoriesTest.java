@@ -43,7 +43,7 @@ class PlacementDirectoriesTest {
           machine
               .host()
               .directory(Path.of("/data", directory), DamageCluster.OPTIONS, machine::describe)
-              .resumeAll(opened -> {});
+              .resumeAll(_ -> {});
     });
     assertThat(machine.refusal).isNull();
   }
@@ -94,7 +94,7 @@ class PlacementDirectoriesTest {
                 .host()
                 .directory(Path.of("/data", name), DamageCluster.OPTIONS, machine::describe));
       }
-      var _ = both.stream().map(one -> one.resumeAll(opened -> {})).toList();
+      var _ = both.stream().map(one -> one.resumeAll(_ -> {})).toList();
     });
     assertThat(both).hasSize(2).allMatch(one -> one.groups().contains(PLACED));
     return both;

@@ -34,7 +34,7 @@ class PlacementReadinessTest {
   private List<GroupId> placed;
 
   /** Selects the groups whose state machine a host, numbered from 1, cannot create. */
-  private BiPredicate<Integer, GroupId> failsToOpen = (host, group) -> false;
+  private BiPredicate<Integer, GroupId> failsToOpen = (_, _) -> false;
 
   /** The group whose Raft messages are lost, or null. */
   private GroupId silenced;
@@ -63,7 +63,7 @@ class PlacementReadinessTest {
         Proxy.newProxyInstance(
             Transport.class.getClassLoader(),
             new Class<?>[] {Transport.class},
-            (proxy, method, args) -> {
+            (_, method, args) -> {
               if (method.getName().equals("sendHostMessage")
                   && HostMessageCodec.decode((Payload) args[1])
                       instanceof HostMessage.PlacementReport report) {
@@ -108,7 +108,7 @@ class PlacementReadinessTest {
   void replicaThatFailsToOpenIsReportedAndNotReplaced() {
     form(2);
     var before = cluster.leaderStatus(placed.get(0)).membership();
-    failsToOpen = (host, group) -> group.equals(placed.get(0));
+    failsToOpen = (_, group) -> group.equals(placed.get(0));
 
     cluster.start(3);
     cluster.run(20);
@@ -121,7 +121,7 @@ class PlacementReadinessTest {
   @Test
   void failedOpenOfALeaderlessGroupIsReportedButLeavesTheHostsReady() {
     form(1);
-    failsToOpen = (host, group) -> true;
+    failsToOpen = (_, _) -> true;
 
     cluster.start(1, 2, 3);
     cluster.run(20);
@@ -211,7 +211,7 @@ class PlacementReadinessTest {
   @Test
   void lostReplicaKeepsItsHostUnreadyUntilTheGroupHasBeenLeaderlessForDropAfter() {
     form(1);
-    failsToOpen = (host, group) -> true;
+    failsToOpen = (_, _) -> true;
     cluster.wipe(3);
     cluster.start(3);
     cluster.run(10);
@@ -261,7 +261,7 @@ class PlacementReadinessTest {
   @Test
   void silentHostIsDroppedOnlyOnceNoGroupNeedsIt() {
     form(1);
-    failsToOpen = (host, group) -> host == 4;
+    failsToOpen = (host, _) -> host == 4;
     cluster.start(4, 5);
     cluster.awaitMembers("n1 n2 n3 (n4) (n5)");
     cluster.run(3);
@@ -272,7 +272,7 @@ class PlacementReadinessTest {
     assertThat(cluster.members()).isEqualTo("n1 n2 (n3) n4");
     assertThat(cluster.plan().blockedBy().orElseThrow()).contains("n3 may hold", "remove-learner");
 
-    failsToOpen = (host, group) -> false;
+    failsToOpen = (_, _) -> false;
 
     cluster.awaitMembers("n1 n2 n4");
   }
@@ -316,7 +316,7 @@ class PlacementReadinessTest {
   @Test
   void rootReplicaOfAnUnreadyHostReportsOverload() {
     form(1);
-    failsToOpen = (host, group) -> true;
+    failsToOpen = (_, _) -> true;
     int follower = cluster.hosts.leader(GROUP).slot == 2 ? 2 : 3;
     cluster.start(follower);
     cluster.run(15);
@@ -374,12 +374,12 @@ class PlacementReadinessTest {
   void failedOpensAreRetriedWithABackoffAndWithoutALeader() {
     form(1);
     List<Integer> attempts = new ArrayList<>();
-    failsToOpen = (host, group) -> attempts.add(host);
+    failsToOpen = (host, _) -> attempts.add(host);
     cluster.start(1, 2, 3);
     cluster.run(70);
     assertThat(attempts).filteredOn(host -> host == 1).hasSizeBetween(5, 7);
 
-    failsToOpen = (host, group) -> false;
+    failsToOpen = (_, _) -> false;
     cluster.run(35);
 
     assertVotesInAllGroups(3);
@@ -387,10 +387,10 @@ class PlacementReadinessTest {
   }
 
   private GroupId failFirstOpenOnN3() {
-    failsToOpen = (host, group) -> true;
+    failsToOpen = (_, _) -> true;
     cluster.start(3);
     cluster.run(5);
-    failsToOpen = (host, group) -> false;
+    failsToOpen = (_, _) -> false;
     return placed.get(0);
   }
 
@@ -415,7 +415,7 @@ class PlacementReadinessTest {
     form(1);
     List<Integer> attempts = new ArrayList<>();
     failsToOpen =
-        (host, group) -> {
+        (host, _) -> {
           if (host == 3 && attempts.add(host) && attempts.size() == 1) {
             cluster.run(40);
           }
@@ -428,7 +428,7 @@ class PlacementReadinessTest {
         -1,
         "inspect",
         () -> {
-          var second = cluster.lastDirectory.resumeAll(opened -> {});
+          var second = cluster.lastDirectory.resumeAll(_ -> {});
           cluster.run(1);
           whileBlocked.addAll(
               List.of(isReady(3), failures(3).toString().contains("over 10 s"), !second.isDone()));

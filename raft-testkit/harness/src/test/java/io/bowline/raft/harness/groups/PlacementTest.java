@@ -155,7 +155,7 @@ class PlacementTest {
     Path directory = cluster.hosts.directory(group);
     assertThat(
             HostRenewal.renew(
-                cluster.host(3).disk.process(), directory, List.of(), new Prng(1), result -> {}))
+                cluster.host(3).disk.process(), directory, List.of(), new Prng(1), _ -> {}))
         .hasSize(2)
         .allMatch(result -> result.refusal() == null);
     cluster.list(1, 2, 4);
@@ -249,11 +249,11 @@ class PlacementTest {
     int leader = cluster.hosts.leader(group).slot;
     int[] followers = IntStream.range(0, 3).filter(slot -> slot != leader).toArray();
     SimulatedNetwork network = cluster.hosts.network;
-    network.onSend((of, to, message) -> {
+    network.onSend((of, _, message) -> {
       if (of.equals(group)
           && message instanceof Message.AppendEntries
           && cluster.host(4).runs(group)) {
-        network.onSend((any, next, later) -> {});
+        network.onSend((_, _, _) -> {});
         IntStream.of(followers).forEach(slot -> network.block(leader, slot, true));
       }
     });

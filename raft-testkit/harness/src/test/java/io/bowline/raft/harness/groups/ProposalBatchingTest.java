@@ -50,7 +50,7 @@ class ProposalBatchingTest {
         Proxy.newProxyInstance(
             Transport.class.getClassLoader(),
             new Class<?>[] {Transport.class},
-            (proxy, method, args) -> {
+            (_, method, args) -> {
               if (method.getName().equals("send") && args[2] instanceof Message.AppendEntries) {
                 appends.merge((GroupId) args[0], 1, Integer::sum);
               }
@@ -61,7 +61,7 @@ class ProposalBatchingTest {
   private void write(List<GroupId> targets, int times) {
     for (int i = 0; i < times; i++) {
       for (GroupId group : targets) {
-        var calls = writes.computeIfAbsent(group, any -> new ArrayList<>());
+        var calls = writes.computeIfAbsent(group, _ -> new ArrayList<>());
         cluster.simulation.run(() -> calls.add(leader.node(group).propose("w" + calls.size())));
       }
       cluster.simulation.run(WRITE_INTERVAL);

@@ -35,7 +35,7 @@ class ReadAppliedTest {
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {Transport.class},
-            (proxy, method, given) -> {
+            (_, method, given) -> {
               raftMessagesSent += method.getName().equals("send") ? 1 : 0;
               return method.invoke(real, given);
             });

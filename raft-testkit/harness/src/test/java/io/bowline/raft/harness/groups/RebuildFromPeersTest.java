@@ -133,7 +133,7 @@ class RebuildFromPeersTest {
   @EnumSource
   void isOffByDefault(Layout layout) {
     DamageCluster cluster = cluster(1, layout, 3).startAndFill();
-    cluster.hostOptions = host -> {};
+    cluster.hostOptions = _ -> {};
 
     assertRefusedAndUnchanged(
         cluster, damage(cluster.machines.get(0), ByteKind.ENTRY), "damaged-log.md");
@@ -331,7 +331,7 @@ class RebuildFromPeersTest {
     cluster.stateMachines =
         (group, slot) ->
             stores.computeIfAbsent(
-                group.id + "@" + slot, any -> new DurableHashingStateMachine(group, slot));
+                group.id + "@" + slot, _ -> new DurableHashingStateMachine(group, slot));
     if (hasSnapshots) {
       cluster.startAndFill();
     } else {

@@ -57,7 +57,7 @@ class RecreatedGroupTest {
 
     @Override
     public StateSnapshot snapshot() {
-      return out -> {};
+      return _ -> {};
     }
 
     @Override
@@ -249,7 +249,6 @@ class RecreatedGroupTest {
         peers.put(peer.id, Names.address(peer.slot));
       }
     }
-    return cluster.get(
-        () -> on.host().replaceLostReplicas(peers, Duration.ofSeconds(10), now -> {}));
+    return cluster.get(() -> on.host().replaceLostReplicas(peers, Duration.ofSeconds(10), _ -> {}));
   }
 }

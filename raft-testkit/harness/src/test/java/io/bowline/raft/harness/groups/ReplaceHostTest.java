@@ -58,7 +58,7 @@ class ReplaceHostTest {
   }
 
   private static HostReplacement replace(DamageCluster cluster, Machine machine) {
-    return cluster.get(() -> machine.host().replaceLostReplicas(ONE_PEER, TIMEOUT, now -> {}));
+    return cluster.get(() -> machine.host().replaceLostReplicas(ONE_PEER, TIMEOUT, _ -> {}));
   }
 
   @Test
@@ -89,17 +89,15 @@ class ReplaceHostTest {
     AtomicBoolean ended = new AtomicBoolean();
     AtomicBoolean endedWhileBlocked = new AtomicBoolean();
     Predicate<GroupId> blocking =
-        group -> {
+        _ -> {
           cluster.await("the call ends", ended::get);
           endedWhileBlocked.set(true);
           return true;
         };
 
-    var call =
-        wiped.host().replaceLostReplicas(ONE_PEER, blocking, Duration.ofSeconds(5), now -> {});
+    var call = wiped.host().replaceLostReplicas(ONE_PEER, blocking, Duration.ofSeconds(5), _ -> {});
 
-    assertThat(cluster.get(() -> call.whenComplete((last, failure) -> ended.set(true))).isDone())
-        .isFalse();
+    assertThat(cluster.get(() -> call.whenComplete((_, _) -> ended.set(true))).isDone()).isFalse();
     assertThat(endedWhileBlocked).isTrue();
     assertThat(wiped.host().groups()).isEmpty();
   }
@@ -108,7 +106,7 @@ class ReplaceHostTest {
   void continuesAfterTheHostAndALeaderRestart() {
     DamageCluster cluster = new DamageCluster(2, Layout.HOST_DIRECTORY, 3, 12);
     Machine wiped = wipeFirstHost(cluster);
-    var interrupted = wiped.host().replaceLostReplicas(ONE_PEER, TIMEOUT, now -> {});
+    var interrupted = wiped.host().replaceLostReplicas(ONE_PEER, TIMEOUT, _ -> {});
     cluster.await("some replicas exist", () -> !wiped.host().groups().isEmpty());
     assertThat(interrupted).isNotDone();
     bootWithoutGroups(cluster, wiped);
@@ -153,7 +151,7 @@ class ReplaceHostTest {
     assertThatThrownBy(() ->
             machine
                 .host()
-                .replaceLostReplicas(Map.of(machine.id, "no port"), Duration.ZERO, now -> {})
+                .replaceLostReplicas(Map.of(machine.id, "no port"), Duration.ZERO, _ -> {})
                 .join())
         .isInstanceOf(ConfigException.class)
         .hasMessageContainingAll("at least one other host", "no port", "timeout");
@@ -166,7 +164,7 @@ class ReplaceHostTest {
 
     HostReplacement result =
         cluster.get(
-            () -> wiped.host().replaceLostReplicas(ONE_PEER, GROUP::equals, TIMEOUT, now -> {}));
+            () -> wiped.host().replaceLostReplicas(ONE_PEER, GROUP::equals, TIMEOUT, _ -> {}));
 
     assertThat(result).isEqualTo(new HostReplacement(true, 1, 1, Map.of()));
     assertThat(wiped.host().groups()).containsOnlyKeys(GROUP);
@@ -216,7 +214,7 @@ class ReplaceHostTest {
         .groups
         .keySet()
         .forEach(id -> ids.put(id, cluster.get(peer.node(id)::status).founding().founding()));
-    var call = wiped.host().replaceLostReplicas(ONE_PEER, Duration.ofSeconds(45), now -> {});
+    var call = wiped.host().replaceLostReplicas(ONE_PEER, Duration.ofSeconds(45), _ -> {});
     cluster.await("some replicas exist", () -> !wiped.host().groups().isEmpty());
 
     cluster.machines.forEach(

@@ -350,7 +350,7 @@ class ReplicaLifecycleTest {
           Proxy.newProxyInstance(
               getClass().getClassLoader(),
               new Class<?>[] {Transport.class},
-              (proxy, method, arguments) -> {
+              (_, method, arguments) -> {
                 if (method.getParameterCount() == 2 && arguments[1] instanceof Payload bytes) {
                   HostMessage message = Objects.requireNonNull(HostMessageCodec.decode(bytes));
                   sent.add(message);

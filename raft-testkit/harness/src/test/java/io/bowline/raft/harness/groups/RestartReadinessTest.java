@@ -38,7 +38,7 @@ class RestartReadinessTest {
             }
           }
         };
-    cluster.stateMachines = (group, slot) -> state;
+    cluster.stateMachines = (_, _) -> state;
     cluster.groupOptions = group -> group.listener(listener);
     follower.start();
     cluster.await("the follower serves", () -> !appliedWhenServing.isEmpty());

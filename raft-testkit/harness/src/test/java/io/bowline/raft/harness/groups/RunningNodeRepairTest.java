@@ -387,7 +387,7 @@ class RunningNodeRepairTest {
   void scrubberDoesNotWakeQuiescentGroups() {
     DamageCluster cluster = new DamageCluster(15, Layout.HOST_DIRECTORY);
     RecordedMetrics metrics = new RecordedMetrics();
-    cluster.hostOptions = builder -> builder.metrics((group, node) -> metrics);
+    cluster.hostOptions = builder -> builder.metrics((_, _) -> metrics);
     Machine host = cluster.startAndFill().leader(GROUP);
     cluster.simulation.run(Duration.ofMinutes(1));
     metrics.values.clear();
@@ -419,7 +419,7 @@ class RunningNodeRepairTest {
   void reportsARepairThroughEventsAndMetrics(Layout layout) {
     DamageCluster cluster = new DamageCluster(13, layout, 1, 1);
     RecordedMetrics metrics = new RecordedMetrics();
-    cluster.hostOptions = builder -> builder.metrics((group, node) -> metrics);
+    cluster.hostOptions = builder -> builder.metrics((_, _) -> metrics);
     Machine host = cluster.startAndFill().leader(GROUP);
     List<String> events = new ArrayList<>();
     cluster.simulation.run(() ->

@@ -185,7 +185,7 @@ class SeparateGroupsTest {
   /** Stops a host, and replaces its data with a group of its own. */
   private void restoreAlone(int host) {
     Machine restored = cluster.host(host);
-    cluster.hosts.hostOptions = builder -> {};
+    cluster.hosts.hostOptions = _ -> {};
     cluster.wipe(host);
     restored.boot();
     restored.attempt(() -> restored.builder(GROUP).bootstrap(only(host)));
@@ -345,7 +345,7 @@ class SeparateGroupsTest {
   /** Gives each host a group of its own, as an import or a restore does, and stops the host. */
   private void formAlone(int... hosts) {
     for (int host : hosts) {
-      cluster.hosts.initialMembers = all -> only(host);
+      cluster.hosts.initialMembers = _ -> only(host);
       cluster.host(host).start();
       cluster.hosts.leader(GROUP).crash();
     }

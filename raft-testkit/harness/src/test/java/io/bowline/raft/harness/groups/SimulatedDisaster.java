@@ -63,8 +63,7 @@ final class SimulatedDisaster {
   String run(List<Machine> machines) throws IOException {
     Path root = Files.createTempDirectory("disaster");
     Path directory = cluster.directory(DamageCluster.GROUP);
-    var recovery =
-        new DisasterRecovery(new FileDisk(), new Prng(99), new DatabaseStub(), line -> {});
+    var recovery = new DisasterRecovery(new FileDisk(), new Prng(99), new DatabaseStub(), _ -> {});
     try {
       List<Report> reports = new ArrayList<>();
       for (Machine machine : machines) {

@@ -184,7 +184,7 @@ class SlowDiskTest {
     disk.fsyncMillis = 0;
     run(25_000);
     List<Message> sent = new ArrayList<>();
-    cluster.network.onSend((group, to, message) -> sent.add(message));
+    cluster.network.onSend((_, _, message) -> sent.add(message));
 
     run(5_000);
 
@@ -200,7 +200,7 @@ class SlowDiskTest {
     start(Layout.GROUP_DIRECTORY, 9, 1 << 20);
     List<GroupId> busy = cluster.groups.keySet().stream().limit(7).toList();
     RaftHost host = cluster.machines.get(2).host();
-    cluster.get(() -> host.drain(Duration.ofMinutes(1), progress -> {}));
+    cluster.get(() -> host.drain(Duration.ofMinutes(1), _ -> {}));
     run(70_000); // The balancer moves no group twice within a minute.
     disks.get(2).slowDirectory = slowPath;
     disks.get(2).fsyncMillis = 2_000;
@@ -223,7 +223,7 @@ class SlowDiskTest {
     disk.fsyncMillis = 2_000;
     awaitSave(disk);
     List<Message> sent = new ArrayList<>();
-    cluster.network.onSend((group, to, message) -> sent.add(message));
+    cluster.network.onSend((_, _, message) -> sent.add(message));
 
     cluster.get(follower.node(GROUP)::status); // makes the node notice the save
     run(1_900);

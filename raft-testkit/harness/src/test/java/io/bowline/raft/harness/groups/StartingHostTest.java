@@ -89,8 +89,8 @@ class StartingHostTest {
 
   @Test
   void placedGroupThatFailedToOpenIsNotServed() {
-    openRoots(host ->
-        (owner, group) -> {
+    openRoots(_ ->
+        (_, _) -> {
           throw new IllegalStateException("no settings");
         });
     resumeAll();
@@ -112,7 +112,7 @@ class StartingHostTest {
 
   @Test
   void hostWithoutAutopilotServesNoGroupBeforeItIsOpen() {
-    cluster.hosts.hostOptions = builder -> {};
+    cluster.hosts.hostOptions = _ -> {};
     hosts.forEach(Machine::boot);
 
     assertNotServed(GROUP);
@@ -133,7 +133,7 @@ class StartingHostTest {
   }
 
   private void resumeAll() {
-    directories.forEach(data -> cluster.hosts.get(() -> data.resumeAll(opened -> {})));
+    directories.forEach(data -> cluster.hosts.get(() -> data.resumeAll(_ -> {})));
   }
 
   private RaftClient<String, Long> clientOf(GroupId group) {

@@ -125,12 +125,12 @@ class StopBeforeTest {
   }
 
   private void start(Layout layout, int hosts) {
-    start(layout, hosts, slot -> databases.computeIfAbsent(slot, any -> new Database()));
+    start(layout, hosts, slot -> databases.computeIfAbsent(slot, _ -> new Database()));
   }
 
   private void start(Layout layout, int hosts, IntFunction<StateMachine<String, Long>> machines) {
     cluster = new DamageCluster(1, layout, hosts, 1);
-    cluster.stateMachines = (group, slot) -> machines.apply(slot);
+    cluster.stateMachines = (_, slot) -> machines.apply(slot);
     cluster.machines.forEach(Machine::start);
     cluster.awaitHealthy();
     cluster.write(GROUP, "kept");

@@ -40,7 +40,7 @@ class WriteCostTest {
   /** A watch that waits until the count reaches the requested value. */
   private static final QueryType<Long, Long> COUNT =
       QueryType.of("count", Codec.int64(), Codec.int64())
-          .waitingOn(wanted -> "count", (wanted, count) -> count >= wanted);
+          .waitingOn(_ -> "count", (wanted, count) -> count >= wanted);
 
   private static final class Counter implements QueryableStateMachine<String, Long> {
     long count;
@@ -70,7 +70,7 @@ class WriteCostTest {
 
     @Override
     public List<QueryType.Handler<?, ?>> queryHandlers() {
-      return List.of(COUNT.handledBy(wanted -> count));
+      return List.of(COUNT.handledBy(_ -> count));
     }
   }
 
@@ -89,7 +89,7 @@ class WriteCostTest {
     cluster.environmentWrapper = this::counting;
     cluster.transportWrapper = this::counting;
     cluster.groupOptions = group -> group.config(config);
-    cluster.stateMachines = (group, slot) -> counters.computeIfAbsent(slot, any -> new Counter());
+    cluster.stateMachines = (_, slot) -> counters.computeIfAbsent(slot, _ -> new Counter());
     cluster.machines.forEach(Machine::start);
     cluster.awaitHealthy();
     leader = cluster.leader(GROUP);
@@ -106,7 +106,7 @@ class WriteCostTest {
   private NodeEnvironment counting(NodeEnvironment delegate) {
     return proxy(
         NodeEnvironment.class,
-        (proxy, method, args) -> {
+        (_, method, args) -> {
           Object result = method.invoke(delegate, args);
           if (method.getName().equals("schedule")) {
             counts.merge("timers", 1, Integer::sum);
@@ -127,7 +127,7 @@ class WriteCostTest {
   private Transport counting(Transport delegate) {
     return proxy(
         Transport.class,
-        (proxy, method, args) -> {
+        (_, method, args) -> {
           if (method.getName().equals("send") && args[2] instanceof Message message) {
             counts.merge(message.getClass().getSimpleName(), 1, Integer::sum);
             if (networkIsDown) {

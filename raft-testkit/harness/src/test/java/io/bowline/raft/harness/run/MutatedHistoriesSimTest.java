@@ -126,7 +126,7 @@ class MutatedHistoriesSimTest {
     for (RecordedCall<?> call : run.cluster().history().calls()) {
       if (!call.mayBeStale()
           && call.reply() instanceof LedgerAnswer reply
-          && call.send(command -> command, (query, mode) -> query) instanceof LedgerOp op) {
+          && call.send(command -> command, (query, _) -> query) instanceof LedgerOp op) {
         Request<LedgerOp> request = new Request<>(op, call.isQuery());
         seen.add(
             new ObservedCall(
@@ -299,7 +299,7 @@ class MutatedHistoriesSimTest {
       }
       replay(observed, service.history());
       return true;
-    } catch (SimulationFailure failure) {
+    } catch (SimulationFailure _) {
       return false;
     }
   }

@@ -73,7 +73,7 @@ final class SeedRangeRunner {
       try (Writer text = Files.newBufferedWriter(file)) {
         CampaignRun.ofOneGroup(RunPlan.of(seed).withNodes(nodes), text).run().requirePassed();
         throw new AssertionError("seed " + seed + " failed once and passed when replayed");
-      } catch (SimulationFailure again) {
+      } catch (SimulationFailure _) {
         return file;
       }
     } catch (IOException e) {

@@ -30,8 +30,7 @@ class GroupCommitWriterRaceTest {
         ClusterId.of("races"),
         NodeId.of("n1"),
         StorageOptions.defaults(),
-        new SharedLog.Dependencies(
-            new FileDisk(), Races::fork, task -> {}, new SplittableRandom(1)));
+        new SharedLog.Dependencies(new FileDisk(), Races::fork, _ -> {}, new SplittableRandom(1)));
   }
 
   /** Writes an empty block, and returns the write's failure. */
@@ -41,7 +40,7 @@ class GroupCommitWriterRaceTest {
         new PendingWrite(
             null,
             0,
-            block -> {},
+            _ -> {},
             requiresProof,
             failure -> assertTrue(done.complete(Optional.ofNullable(failure)), "completed twice")));
     return awaitWithoutTimers(done);
@@ -66,7 +65,7 @@ class GroupCommitWriterRaceTest {
   void writeFlushedByABlockingWriteIsCompleted() throws Exception {
     try (ScratchDirectory directory = ScratchDirectory.create();
         SharedLog log = open(directory)) {
-      PendingWrite blocking = new PendingWrite(null, 0, block -> {}, false, failure -> {});
+      PendingWrite blocking = new PendingWrite(null, 0, _ -> {}, false, _ -> {});
       concurrently(
           () -> assertEquals(Optional.empty(), write(log, false)),
           () -> assertDoesNotThrow(() -> log.commitWriter.writeBlocking(blocking)));

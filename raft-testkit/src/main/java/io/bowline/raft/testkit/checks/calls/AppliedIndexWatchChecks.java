@@ -102,7 +102,7 @@ public final class AppliedIndexWatchChecks {
   }
 
   void abandoned(int slot) {
-    open.stream().filter(watch -> watch.slot == slot).forEach(watch -> inFlight.ended(0));
+    open.stream().filter(watch -> watch.slot == slot).forEach(_ -> inFlight.ended(0));
     open.removeIf(watch -> watch.slot == slot);
   }
 

@@ -24,7 +24,7 @@ public final class AvailabilityChecks {
   /** The check that a failed call violates, or null while calls may fail. */
   private @Nullable String check;
 
-  private Predicate<RecordedCall<?>> selected = call -> false;
+  private Predicate<RecordedCall<?>> selected = _ -> false;
   private boolean refusedAsFull;
 
   AvailabilityChecks(Simulation simulation) {

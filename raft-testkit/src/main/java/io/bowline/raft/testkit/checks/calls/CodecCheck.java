@@ -52,7 +52,7 @@ public final class CodecCheck {
       change = prefix + "'" + printable(request) + "' into '" + printable(copy) + "'";
       boolean isHidden = request.toString().equals(copy.toString());
       change += isHidden ? ", in a field that toString() omits" : difference(request, copy);
-    } catch (Exception | Error uncertain) {
+    } catch (Exception | Error _) {
       return; // The request is too large to compare, or the node will refuse it.
     }
     // A client would take a thrown failure for the codec's own. The run ends after this event.

@@ -122,7 +122,7 @@ record PreviousVersion<C, R, D, S>(Served<C, R> current, Served<D, S> old, Comma
                   || each.getPackageName().equals(StateMachine.class.getPackageName()))
           .forEach(interfaces::add);
     }
-    InvocationHandler handler = (proxy, method, arguments) -> invoke(target, method, arguments);
+    InvocationHandler handler = (_, method, arguments) -> invoke(target, method, arguments);
     return (T)
         Proxy.newProxyInstance(
             Replica.class.getClassLoader(), interfaces.toArray(Class<?>[]::new), handler);

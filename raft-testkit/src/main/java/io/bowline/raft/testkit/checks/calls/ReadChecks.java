@@ -114,7 +114,7 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
 
   private void onRequestSent(int asker, Message.ReadIndex ask) {
     Departure now = new Departure(ask.term(), protocol.commitIndex());
-    if (sentRequests.computeIfAbsent(asker, slot -> new HashMap<>()).put(ask.question(), now)
+    if (sentRequests.computeIfAbsent(asker, _ -> new HashMap<>()).put(ask.question(), now)
         != null) {
       throw protocol.fail("QUESTION_IS_NEW", asker, "reused a ReadIndex request number: " + ask);
     }

@@ -35,7 +35,7 @@ public final class StarvationChecks {
     this.simulation = simulation;
     this.attempts = attemptNanos.clone();
     this.streaks = new Streak[2 * attemptNanos.length];
-    Arrays.setAll(streaks, any -> new Streak());
+    Arrays.setAll(streaks, _ -> new Streak());
   }
 
   /** Consecutive rejections of one caller's queries or commands while others were served. */

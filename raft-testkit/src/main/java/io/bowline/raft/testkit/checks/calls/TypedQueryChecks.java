@@ -103,8 +103,7 @@ public final class TypedQueryChecks {
       Q request,
       Duration maxWait,
       Supplier<CompletableFuture<Outcome<A>>> start) {
-    return new Call<>(caller, type, request, ReadMode.linearizable(), maxWait)
-        .run(start, outcome -> {});
+    return new Call<>(caller, type, request, ReadMode.linearizable(), maxWait).run(start, _ -> {});
   }
 
   /** Records that a replica has applied the command at this index. */
@@ -237,7 +236,7 @@ public final class TypedQueryChecks {
               checked.complete(outcome);
             }
           });
-      var _ = checked.whenComplete((outcome, cancellation) -> started.cancel(false));
+      var _ = checked.whenComplete((_, _) -> started.cancel(false));
       return checked;
     }
 
@@ -245,7 +244,7 @@ public final class TypedQueryChecks {
       boolean isKnown = answers.containsKey(lastCommand) && !answersMayDiffer;
       A answer = isKnown ? null : answerDirectly(handler, type, request);
       if (answer != null) {
-        answers.computeIfAbsent(lastCommand, any -> new LinkedHashSet<>()).add(encode(answer));
+        answers.computeIfAbsent(lastCommand, _ -> new LinkedHashSet<>()).add(encode(answer));
       }
     }
 

@@ -106,7 +106,7 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
     this.timeoutNowCount = new int[settings.length][settings.length];
     this.declinedAt = new long[settings.length];
     Arrays.fill(declinedAt, NEVER);
-    Arrays.setAll(leads, slot -> new LeaderState(0, settings.length, 0));
+    Arrays.setAll(leads, _ -> new LeaderState(0, settings.length, 0));
   }
 
   /**

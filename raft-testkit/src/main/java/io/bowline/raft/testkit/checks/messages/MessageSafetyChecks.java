@@ -82,7 +82,7 @@ public final class MessageSafetyChecks implements SimulatedNetwork.Observer {
   }
 
   private void recordVote(int voter, int candidate, long term) {
-    int[] ofTerm = votes.computeIfAbsent(term, t -> new int[nodes]);
+    int[] ofTerm = votes.computeIfAbsent(term, _ -> new int[nodes]);
     if (ofTerm[voter] == NOBODY) {
       ofTerm[voter] = candidate + 1;
     } else if (ofTerm[voter] != candidate + 1) {

@@ -60,7 +60,7 @@ public final class RetransmitBudget implements SimulatedNetwork.Observer {
     this.settings = settings;
     this.buckets = new Bucket[settings.length][settings.length];
     for (Bucket[] row : buckets) {
-      Arrays.setAll(row, follower -> new Bucket(0, 0));
+      Arrays.setAll(row, _ -> new Bucket(0, 0));
     }
   }
 

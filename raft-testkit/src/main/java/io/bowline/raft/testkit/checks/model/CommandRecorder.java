@@ -44,7 +44,7 @@ public final class CommandRecorder implements RunObserver {
     if (reply instanceof Reply typed) {
       Counts one = typed.rejection().isEmpty() ? new Counts(1, 0) : new Counts(0, 1);
       CommandType.nameOf(command)
-          .ifPresent(name -> counts.computeIfPresent(name, (same, sum) -> sum.plus(one)));
+          .ifPresent(name -> counts.computeIfPresent(name, (_, sum) -> sum.plus(one)));
     }
     bytes += command.remaining();
     if (!isFull()) {

@@ -15,7 +15,7 @@ public final class HeartbeatRoundTimes {
   private final Map<Long, Map<Long, Long>> byTerm = new HashMap<>();
 
   public void sent(Message.Heartbeat beat, long now) {
-    byTerm.computeIfAbsent(beat.term(), term -> new HashMap<>()).putIfAbsent(beat.round(), now);
+    byTerm.computeIfAbsent(beat.term(), _ -> new HashMap<>()).putIfAbsent(beat.round(), now);
   }
 
   /** Returns the send time of the round that the reply acknowledges. */

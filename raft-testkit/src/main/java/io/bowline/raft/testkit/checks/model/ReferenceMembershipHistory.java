@@ -119,7 +119,7 @@ public final class ReferenceMembershipHistory {
 
   /** Returns the memberships in any log after the first index and up to the second. */
   public List<MembershipAt> all(long afterIndex, long upTo) {
-    return upTo < afterIndex ? List.of() : between(afterIndex, upTo, id -> true);
+    return upTo < afterIndex ? List.of() : between(afterIndex, upTo, _ -> true);
   }
 
   /** Returns the uncommitted memberships that can still commit. */

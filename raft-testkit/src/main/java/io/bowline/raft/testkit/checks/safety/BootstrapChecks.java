@@ -131,7 +131,7 @@ public final class BootstrapChecks {
     FoundingId id = next.id();
     Incarnation own = incarnations[slot];
     if (id != null && own != null) {
-      writers.computeIfAbsent(id, any -> new HashSet<>()).add(own);
+      writers.computeIfAbsent(id, _ -> new HashSet<>()).add(own);
     }
   }
 

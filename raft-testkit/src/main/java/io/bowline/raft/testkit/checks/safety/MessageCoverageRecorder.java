@@ -73,7 +73,7 @@ public final class MessageCoverageRecorder implements SimulatedNetwork.Observer 
     this.heardLeaderAt = new long[nodes];
     this.paths = new LinkState[nodes][nodes];
     for (LinkState[] ofOne : paths) {
-      Arrays.setAll(ofOne, to -> new LinkState());
+      Arrays.setAll(ofOne, _ -> new LinkState());
     }
   }
 
@@ -134,7 +134,7 @@ public final class MessageCoverageRecorder implements SimulatedNetwork.Observer 
       long before = candidates.lastKey();
       marks.hitIf(!protocol.hasLeader(before), ElectionCoverage.TERM_WITHOUT_LEADER);
     }
-    TreeSet<Integer> rivals = candidates.computeIfAbsent(ask.term(), term -> new TreeSet<>());
+    TreeSet<Integer> rivals = candidates.computeIfAbsent(ask.term(), _ -> new TreeSet<>());
     rivals.add(from);
     marks.hitIf(rivals.size() > 1, ElectionCoverage.ELECTION_RIVALS);
     marks.hitIf(ask.last().index() < protocol.commitIndex(), ElectionCoverage.CANDIDATE_BEHIND);

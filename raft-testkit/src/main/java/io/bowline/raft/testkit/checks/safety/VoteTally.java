@@ -55,7 +55,7 @@ public final class VoteTally {
   }
 
   private TermVotes term(long number) {
-    return terms.computeIfAbsent(number, t -> new TermVotes(nodes));
+    return terms.computeIfAbsent(number, _ -> new TermVotes(nodes));
   }
 
   /**

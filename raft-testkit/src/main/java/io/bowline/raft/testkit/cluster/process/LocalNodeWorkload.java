@@ -84,7 +84,7 @@ public final class LocalNodeWorkload<C, R> {
     pendingCallsWithTimers++;
     var _ =
         node.admin()
-            .hashState(service.referenceLog().lastIndex(), bytes -> {})
+            .hashState(service.referenceLog().lastIndex(), _ -> {})
             .thenAccept(outcome -> {
               pendingCallsWithTimers--;
               if (!life.isDead() && outcome instanceof Outcome.Committed<StateHash> hashed) {
@@ -169,7 +169,7 @@ public final class LocalNodeWorkload<C, R> {
         history.watches().started(slot, index, reach, NodeSettings.PROPOSAL_TIMEOUT.toNanos());
     CompletableFuture<?> _ =
         node.watch(index, reach)
-            .whenComplete((outcome, thrown) -> {
+            .whenComplete((outcome, _) -> {
               if (!life.isDead()) {
                 watch.ended(outcome);
               }

@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** Wraps a leader task in one simulated process, and checks when the node starts and closes it. */
 public final class ObservedLeaderTask<C, R> implements LeaderTask<C, R> {
-  private static final Class<?> THREADED = LeaderTask.onThread("unused", lead -> {}).getClass();
+  private static final Class<?> THREADED = LeaderTask.onThread("unused", _ -> {}).getClass();
 
   private final LeaderTask<C, R> task;
   private final LeaderCommands<C> commands;

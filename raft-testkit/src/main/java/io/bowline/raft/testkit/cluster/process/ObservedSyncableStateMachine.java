@@ -135,7 +135,7 @@ final class ObservedSyncableStateMachine<C, R> extends ObservedDurableStateMachi
   private OptionalLong writtenPosition() throws Exception {
     try {
       return OptionalLong.of(positionIn(state.stored(), 0));
-    } catch (IOException | UncheckedIOException damaged) {
+    } catch (IOException | UncheckedIOException _) {
       return OptionalLong.empty(); // The node must find that out with its own calls.
     }
   }

@@ -101,7 +101,7 @@ public final class TypedQueryWorkload {
         return read((QueryWorkload<Q, A>) workload, request, mode);
       }
     }
-    return read(new QueryWorkload<>(type, random -> request, null), request, mode);
+    return read(new QueryWorkload<>(type, _ -> request, null), request, mode);
   }
 
   private <Q, A> CompletableFuture<Outcome<A>> read(
@@ -112,7 +112,7 @@ public final class TypedQueryWorkload {
     QueryModel<?, ?, ?> model = service.referenceLog().queryModel();
     Consumer<Outcome<A>> modelCheck =
         model == null || workload.expected() == null
-            ? outcome -> {}
+            ? _ -> {}
             : outcome -> {
               try {
                 model.check(workload, request, mode, outcome);

@@ -131,7 +131,7 @@ final class DatabaseDriver<C, R, M extends StateMachine<C, R> & DurableState>
   }
 
   void applyBatch(int target) throws Exception {
-    applyBatch(target, step -> {});
+    applyBatch(target, _ -> {});
   }
 
   void applyBatch(int target, IntConsumer beforeStep) throws Exception {
@@ -181,7 +181,7 @@ final class DatabaseDriver<C, R, M extends StateMachine<C, R> & DurableState>
     try {
       OptionalLong heldBytes = state.holdWritesAfter(storedIndex);
       return heldBytes != null && heldBytes.isPresent();
-    } catch (UnsupportedOperationException e) {
+    } catch (UnsupportedOperationException _) {
       return false;
     }
   }

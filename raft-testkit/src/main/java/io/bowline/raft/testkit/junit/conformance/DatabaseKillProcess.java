@@ -56,7 +56,7 @@ final class DatabaseKillProcess {
           child
               .onExit()
               .orTimeout(patience.toMillis(), TimeUnit.MILLISECONDS)
-              .whenComplete((exited, timeout) -> child.toHandle().destroyForcibly());
+              .whenComplete((_, _) -> child.toHandle().destroyForcibly());
       ready = child.inputReader(UTF_8).lines().peek(output::add).anyMatch(l -> l.endsWith(READY));
     } finally {
       child.destroyForcibly().waitFor();

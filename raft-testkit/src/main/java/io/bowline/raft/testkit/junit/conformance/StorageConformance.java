@@ -91,7 +91,7 @@ public abstract class StorageConformance extends StorageSnapshotContract {
     medium.current().arm(crashPoint);
     try {
       runWorkload(storage);
-    } catch (SimulatedCrash killed) {
+    } catch (SimulatedCrash _) {
       return fixture;
     }
     assertTrue(crashPoint.at() < MAX_DISK_OPERATIONS, "the workload made too many disk mutations");
@@ -242,7 +242,7 @@ public abstract class StorageConformance extends StorageSnapshotContract {
     try {
       fixture.assertValidRecovery(fixture.resume(process), scenario);
       return true;
-    } catch (SimulatedCrash killed) {
+    } catch (SimulatedCrash _) {
       return false;
     }
   }
@@ -267,7 +267,7 @@ public abstract class StorageConformance extends StorageSnapshotContract {
         try {
           fixture.assertValidRecovery(
               fixture.resume(medium.process(CrashPoint.fail(at))), scenario);
-        } catch (StorageException expected) {
+        } catch (StorageException _) {
           refused++;
         }
         triggered = medium.current().isTriggered();
@@ -288,7 +288,7 @@ public abstract class StorageConformance extends StorageSnapshotContract {
         SimulatedDiskMedium medium = (SimulatedDiskMedium) fixture.medium();
         try {
           fixture.bootstrap(medium.process(CrashPoint.kill(at)));
-        } catch (SimulatedCrash killed) {
+        } catch (SimulatedCrash _) {
           // The injected fault is expected to cause this. The state left on disk is checked below.
         }
         triggered = medium.current().isTriggered();

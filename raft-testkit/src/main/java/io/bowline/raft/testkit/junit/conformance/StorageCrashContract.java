@@ -134,7 +134,7 @@ abstract class StorageCrashContract extends StorageIdentityContract {
       storage.append(TestEntries.commands(1, 1, 4, 300));
       storage.append(TestEntries.commands(5, 1, 4, 900));
       triggered = false;
-    } catch (SimulatedCrash killed) {
+    } catch (SimulatedCrash _) {
       // This is the injected crash. Data that was not fsynced now exists only in the page cache.
     }
     fixture.medium().killProcess();

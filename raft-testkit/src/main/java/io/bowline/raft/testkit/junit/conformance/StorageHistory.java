@@ -152,7 +152,7 @@ final class StorageHistory {
     Incarnation peer = Incarnation.draw(new Prng(random.nextInt(4)));
     BootId bootId = new BootId(steps.size() + 1, random.nextLong());
     steps.add("remember " + peer);
-    storage().remember(peer, bootId, any -> true);
+    storage().remember(peer, bootId, _ -> true);
     peerBootIds.put(peer, bootId);
     assertEquals(peerBootIds, storage().remembered(), "remembered()");
   }
@@ -223,7 +223,7 @@ final class StorageHistory {
     EntryBatch committed = log.committed();
     log.restartAfter(snapshot);
     if (random.chance(0.4)) {
-      crashDuring(() -> storage().resetAfter(snapshot, failure -> {}));
+      crashDuring(() -> storage().resetAfter(snapshot, _ -> {}));
     } else {
       reader.readDuring(
           storage(),
@@ -250,7 +250,7 @@ final class StorageHistory {
     disk.current().arm(CrashPoint.kill((int) random.logUniform(1, 12)));
     try {
       call.run();
-    } catch (SimulatedCrash expected) {
+    } catch (SimulatedCrash _) {
       steps.add("crash inside that call");
     }
     restart(random.nextBoolean() ? StopMode.KILL : StopMode.POWER_CUT);
@@ -281,7 +281,7 @@ final class StorageHistory {
     driver.close();
     try {
       driver = fixture.resume();
-    } catch (StorageException refused) {
+    } catch (StorageException _) {
       return;
     }
     log.assertMatchesReopened(driver);

@@ -83,11 +83,11 @@ abstract class StorageIdentityContract extends StorageContract {
   private static void assertRejectsWrites(RaftStorage storage) {
     assertThrows(
         IllegalStateException.class,
-        () -> storage.saveBallot(new Ballot(1, StorageFixture.SELF), failure -> {}),
+        () -> storage.saveBallot(new Ballot(1, StorageFixture.SELF), _ -> {}),
         "saving a term and vote must fail before bootstrap is complete");
     assertThrows(
         IllegalStateException.class,
-        () -> storage.append(List.of(TestEntries.commands(1, 1, 1, 10)), 0, failure -> {}),
+        () -> storage.append(List.of(TestEntries.commands(1, 1, 1, 10)), 0, _ -> {}),
         "appending must fail before bootstrap is complete");
   }
 
@@ -127,7 +127,7 @@ abstract class StorageIdentityContract extends StorageContract {
       StorageDriver storage = fixture.bootstrap();
       assertEquals(Map.of(), storage.storage().remembered());
       for (BootId bootId : List.of(new BootId(3, 5), new BootId(4, -9))) {
-        storage.storage().remember(PEER_INCARNATION, bootId, any -> false);
+        storage.storage().remember(PEER_INCARNATION, bootId, _ -> false);
         stop(fixture, storage, how);
         storage = fixture.resume();
         assertEquals(
@@ -143,7 +143,7 @@ abstract class StorageIdentityContract extends StorageContract {
     StorageFixture fixture = newFixture();
     RaftStorage storage = fixture.bootstrap().storage();
     for (int peer = 1; peer <= RaftStorage.MAX_REMEMBERED_PEERS; peer++) {
-      storage.remember(new Incarnation(1, peer), new BootId(1, peer), any -> false);
+      storage.remember(new Incarnation(1, peer), new BootId(1, peer), _ -> false);
     }
     Incarnation member = new Incarnation(1, 1);
     assertNull(storage.remember(new Incarnation(1, 2), new BootId(2, 2), member::equals));

@@ -93,14 +93,14 @@ public abstract class TransportConformance extends TransportClusterContract {
   final void rejectedPeerCannotSendUntilHandlerAdmitsIt() throws IOException {
     TransportTestHost n1 = start("n1").openGroup();
     TransportTestHost n2 = start("n2").openGroup();
-    n2.rejectionPolicy = directory -> "not a member of the group";
+    n2.rejectionPolicy = _ -> "not a member of the group";
 
     n1.setPeers(n2);
 
     awaitUntil("the handler is called", () -> !n2.events().isEmpty());
     assertNotConnected(n1, n2);
     awaitRejectionLoggedOnBothSides("not a member of the group");
-    n2.rejectionPolicy = directory -> null;
+    n2.rejectionPolicy = _ -> null;
     awaitConnected(n1, n2);
   }
 
@@ -108,7 +108,7 @@ public abstract class TransportConformance extends TransportClusterContract {
   final void dialingSideCanRejectHandshake() throws IOException {
     TransportTestHost n1 = start("n1").openGroup();
     TransportTestHost n2 = start("n2").openGroup();
-    n1.rejectionPolicy = directory -> "a restored copy";
+    n1.rejectionPolicy = _ -> "a restored copy";
 
     n1.setPeers(n2);
 

@@ -197,7 +197,7 @@ abstract class TransportDeliveryContract extends TransportEncodingContract {
     n2.setPeers(n1);
     awaitConnected(n1, n2);
     n2.onReceived =
-        (peer, message) -> {
+        (_, message) -> {
           if (message instanceof Message.Heartbeat beat && beat.round() > 0) {
             n2.send(n1, TransportSamples.heartbeatReply(n2.id, 1, 1, beat.round()));
           }

@@ -45,10 +45,10 @@ abstract class TransportIdentityContract extends TransportDeliveryContract {
     for (TransportTestHost.Event.HandshakeReceived one :
         host.events(TransportTestHost.Event.HandshakeReceived.class)) {
       GroupLink link = one.link();
-      handshakeTypes.computeIfAbsent(link, l -> new ArrayList<>()).add(one.message().getClass());
+      handshakeTypes.computeIfAbsent(link, _ -> new ArrayList<>()).add(one.message().getClass());
       assertEquals(other.id, link.peer(), "sender of the handshake message");
       assertEquals(TransportTestHost.GROUP, link.group());
-      long number = numbers.computeIfAbsent(link, l -> one.message().number());
+      long number = numbers.computeIfAbsent(link, _ -> one.message().number());
       assertEquals(
           number,
           one.message().number(),

@@ -48,7 +48,7 @@ class LeadershipChecksTest {
             3);
     transfers =
         new LeadershipTransferChecks(
-            group.simulation, group.protocol, bounds, slot -> transferRequested);
+            group.simulation, group.protocol, bounds, _ -> transferRequested);
     advanceMillis(20_000);
   }
 

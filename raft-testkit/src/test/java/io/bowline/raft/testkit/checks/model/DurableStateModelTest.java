@@ -29,7 +29,7 @@ class DurableStateModelTest {
   private static final Incarnation OWNER = new Incarnation(1, 2);
   private static final Peer VOTE = new Peer(NodeId.of("n2"), OWNER);
 
-  private final SimulatedDisk machine = new SimulatedDisk(new Prng(1), (onDisk, onCaller) -> {});
+  private final SimulatedDisk machine = new SimulatedDisk(new Prng(1), (_, _) -> {});
   private final DurableStateModel model =
       new DurableStateModel(machine, DiskLayout.of(StorageLayout.HOST_DIRECTORY));
   private DiskFile segment;

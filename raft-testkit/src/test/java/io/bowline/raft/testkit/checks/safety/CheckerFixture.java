@@ -260,7 +260,7 @@ public final class CheckerFixture {
     void receive(int from, Message message) {
       Identity theirs = on(from).storage().identity();
       try {
-        storage().remember(theirs.incarnation(), theirs.current(), any -> false);
+        storage().remember(theirs.incarnation(), theirs.current(), _ -> false);
       } catch (StorageException e) {
         throw new AssertionError(e);
       }
@@ -298,10 +298,7 @@ public final class CheckerFixture {
 
     /** Reports to the checkers that the storage has found its disk full. */
     void reportFullDisk() {
-      checks
-          .writes()
-          .observeFreeSpace(lack -> {})
-          .diskSpaceChanged(new IOException("no space left"));
+      checks.writes().observeFreeSpace(_ -> {}).diskSpaceChanged(new IOException("no space left"));
     }
 
     /** Blocks all further fsyncs. */

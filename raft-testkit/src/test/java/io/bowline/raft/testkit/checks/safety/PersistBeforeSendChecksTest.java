@@ -166,7 +166,7 @@ class PersistBeforeSendChecksTest {
     group.makeLeader(0, 1);
     group.on(0).blockFsyncs();
     group.on(0).append(1, 1, 1);
-    var space = group.on(0).checks().writes().observeFreeSpace(lack -> {});
+    var space = group.on(0).checks().writes().observeFreeSpace(_ -> {});
     space.diskSpaceChanged(new IOException("no space left"));
     group.simulation.run(Duration.ofSeconds(4));
     space.diskSpaceChanged(null);

@@ -138,7 +138,7 @@ class StorageChecksTest {
   @Test
   void detectsWriteCompletedTwice() {
     Completion completion =
-        machine.checks().onSaveBallot(new Ballot(1, CheckerFixture.peer(0)), failure -> {});
+        machine.checks().onSaveBallot(new Ballot(1, CheckerFixture.peer(0)), _ -> {});
 
     completion.completed(null);
     assertViolation("WRITES_IN_ORDER", () -> completion.completed(null));
@@ -168,7 +168,7 @@ class StorageChecksTest {
 
   private static Completion appends(CheckerFixture hashed, List<EntryBatch> batches) {
     hashed.on(0).vote(1, 0);
-    return hashed.on(0).checks().onAppend(batches, 0, failure -> {});
+    return hashed.on(0).checks().onAppend(batches, 0, _ -> {});
   }
 
   @Test
@@ -386,7 +386,7 @@ class StorageChecksTest {
     machine.append(1, 1, 3);
     group.simulation.run(Duration.ofSeconds(1));
     machine.blockFsyncs();
-    machine.storage().idle(0, failure -> {});
+    machine.storage().idle(0, _ -> {});
     machine
         .checks()
         // An oversized cache is allowed here, because new entries stay in memory until the sync

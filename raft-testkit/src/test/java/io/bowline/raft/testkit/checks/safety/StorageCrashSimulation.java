@@ -122,7 +122,7 @@ final class StorageCrashSimulation {
         }
         RaftStorage ready = opened;
         environment.executor(Stage.LOG).execute(() -> runNextOperation(environment, ready));
-      } catch (ProcessDied died) {
+      } catch (ProcessDied _) {
         opened = null;
         crash();
       }

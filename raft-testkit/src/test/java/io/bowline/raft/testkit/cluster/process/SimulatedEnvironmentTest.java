@@ -116,7 +116,7 @@ class SimulatedEnvironmentTest {
           } catch (IOException e) {
             throw new java.io.UncheckedIOException(e);
           }
-          file.force(failure -> events.add("durable " + simulation.now() / 1_000_000));
+          file.force(_ -> events.add("durable " + simulation.now() / 1_000_000));
           events.add("asked");
         });
 

@@ -70,8 +70,8 @@ final class CrashUnsafeStorages {
                 StorageFixture.INITIAL,
                 new Prng(1));
         StorageFixture.completeBootstrap(storage);
-        storage.saveBallot(ballot, failure -> {});
-        storage.append(log, 0, failure -> {});
+        storage.saveBallot(ballot, _ -> {});
+        storage.append(log, 0, _ -> {});
         storage.close();
         memory = next;
       } catch (StorageException e) {

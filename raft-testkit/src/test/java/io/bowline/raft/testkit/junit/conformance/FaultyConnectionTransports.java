@@ -223,7 +223,7 @@ final class FaultyConnectionTransports {
     @Override
     public void peers(GroupId group, Map<NodeId, List<String>> addresses) {
       Map<NodeId, List<String>> kept = new HashMap<>(addresses);
-      kept.replaceAll((peer, latest) -> first.computeIfAbsent(peer, unknown -> latest));
+      kept.replaceAll((peer, latest) -> first.computeIfAbsent(peer, _ -> latest));
       super.peers(group, kept);
     }
   }

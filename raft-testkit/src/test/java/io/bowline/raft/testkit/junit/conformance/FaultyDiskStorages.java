@@ -112,7 +112,7 @@ final class FaultyDiskStorages {
 
     @Override
     public void onDiskSpace(DiskSpaceListener listener) {
-      super.onDiskSpace(lack -> {});
+      super.onDiskSpace(_ -> {});
     }
   }
 
@@ -148,7 +148,7 @@ final class FaultyDiskStorages {
       byte[] some = TestEntries.payload(cut.firstIndex(), cut.last().term(), 7);
       EntryBatch found =
           TestEntries.one(cut.firstIndex(), cut.last().term(), EntryType.COMMAND, some);
-      super.append(List.of(found), 0, failure -> {});
+      super.append(List.of(found), 0, _ -> {});
       return found;
     }
 
@@ -190,7 +190,7 @@ final class FaultyDiskStorages {
     void force(DiskFile file) throws IOException {
       try {
         super.force(file);
-      } catch (IOException e) {
+      } catch (IOException _) {
         super.force(file);
       }
     }

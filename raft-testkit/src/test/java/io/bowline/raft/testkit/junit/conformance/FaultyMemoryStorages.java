@@ -174,7 +174,7 @@ final class FaultyMemoryStorages {
         @Override
         public @Nullable Incarnation remember(
             Incarnation of, BootId pair, Predicate<Incarnation> isMember) throws StorageException {
-          return super.remember(of, pair, any -> false);
+          return super.remember(of, pair, _ -> false);
         }
       };
     }
@@ -422,8 +422,7 @@ final class FaultyMemoryStorages {
           super.append(batches, commitIndex, done);
           long last = batches.get(batches.size() - 1).lastIndex();
           if (!suffix.isEmpty() && suffix.lastIndex() > last) {
-            super.append(
-                List.of(suffix.range(last + 1, suffix.lastIndex())), commitIndex, failure -> {});
+            super.append(List.of(suffix.range(last + 1, suffix.lastIndex())), commitIndex, _ -> {});
           }
         }
       };
@@ -477,7 +476,7 @@ final class FaultyMemoryStorages {
       if (last > 0 && ++idleStarts == 4) {
         EntryBatch other =
             TestEntries.one(last, storage.log().last().term(), EntryType.NO_OP, new byte[0]);
-        storage.append(List.of(other), 0, failure -> {});
+        storage.append(List.of(other), 0, _ -> {});
       }
       return new ForwardingStorage(storage) {
         @Override

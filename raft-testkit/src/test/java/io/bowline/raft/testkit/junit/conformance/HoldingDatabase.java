@@ -104,8 +104,8 @@ final class HoldingDatabase implements StateMachine<String, Long>, SyncableState
 
   @Override
   public void store(List<StateRecord> changes) {
-    changes.forEach(change ->
-        records.compute(change.key(), (key, old) -> change.value() == null ? null : change));
+    changes.forEach(
+        change -> records.compute(change.key(), (_, _) -> change.value() == null ? null : change));
   }
 
   @Override

@@ -119,7 +119,7 @@ class SharedLogConformanceTest extends StorageConformance {
           Proxy.newProxyInstance(
               RaftStorage.class.getClassLoader(),
               new Class<?>[] {RaftStorage.class},
-              (proxy, method, arguments) -> {
+              (_, method, arguments) -> {
                 try {
                   return method.invoke(storage, arguments);
                 } catch (InvocationTargetException e) {

@@ -271,7 +271,7 @@ class ApplyTest {
   }
 
   private void apply(NodeId node, Disk disk) throws Exception {
-    new DisasterRecovery(disk, new SecureRandom(), DisasterSteps.rocksDbReader(), progress -> {})
+    new DisasterRecovery(disk, new SecureRandom(), DisasterSteps.rocksDbReader(), _ -> {})
         .apply(plan, node, false);
   }
 

@@ -171,7 +171,7 @@ final class Damage {
   void renew(Directory directory, RandomGenerator random) throws IOException {
     Path log = root.resolve(directory.log());
     if (directory.isShared()) {
-      HostRenewal.renew(new FileDisk(), log, List.of(), random, result -> {});
+      HostRenewal.renew(new FileDisk(), log, List.of(), random, _ -> {});
     } else {
       Renewal.renew(new FileDisk(), log, random);
     }
@@ -212,7 +212,7 @@ final class Damage {
     try {
       SharedLogInspection.open(new FileDisk(), hostDirectory);
       return true;
-    } catch (IOException e) {
+    } catch (IOException _) {
       return false;
     }
   }

@@ -150,7 +150,7 @@ class FailingDiskTest {
   private Map<String, Long> lastIndexes(Disk disk) throws IOException {
     ClusterId cluster = ClusterId.of(Topology.CLUSTER);
     String report =
-        new DisasterRecovery(disk, new SecureRandom(), null, progress -> {})
+        new DisasterRecovery(disk, new SecureRandom(), null, _ -> {})
             .report(log, "none", List.of(), List.of(), cluster, NodeId.of("n1"), null, "n1:1");
     Map<String, Long> ends = new TreeMap<>();
     for (Source source : ReportFormat.decode("report", report).sources()) {

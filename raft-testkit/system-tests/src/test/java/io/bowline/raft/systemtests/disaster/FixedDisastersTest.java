@@ -232,7 +232,7 @@ class FixedDisastersTest {
     Files.copy(Path.of(backups.get(1).path()), Path.of(backups.get(0).path()), REPLACE_EXISTING);
     DisasterRecovery recovery =
         new DisasterRecovery(
-            new FileDisk(), new SecureRandom(), DisasterSteps.rocksDbReader(), any -> {});
+            new FileDisk(), new SecureRandom(), DisasterSteps.rocksDbReader(), _ -> {});
 
     assertThatIllegalArgumentException()
         .isThrownBy(() -> recovery.apply(PlanFormat.encode(plan), NodeId.of("n1"), false))

@@ -97,7 +97,7 @@ final class HistoryWriter implements AutoCloseable {
     for (int i = 0; i < count; i++) {
       await("a write to " + group).until(() -> propose(hosts.leader(group)).join().hasReply());
       acknowledged.add(key(group, proposals));
-      awaitMembers(group, status -> true);
+      awaitMembers(group, _ -> true);
     }
   }
 
@@ -236,7 +236,7 @@ final class HistoryWriter implements AutoCloseable {
           var _ = proposer.admin().forced().change(swap);
           return reachesWhileLeading(proposer, status -> status.membership().isJoint());
         });
-    reachesWhileLeading(proposer, status -> joining.status().join().membership().isJoint());
+    reachesWhileLeading(proposer, _ -> joining.status().join().membership().isJoint());
   }
 
   /** Transfers the leadership, and then separates the leader's side from the other hosts. */
@@ -351,7 +351,7 @@ final class HistoryWriter implements AutoCloseable {
 
   private void settle() {
     for (String group : topology.groups()) {
-      awaitMembers(group, status -> true);
+      awaitMembers(group, _ -> true);
     }
   }
 

@@ -63,7 +63,7 @@ final class Hosts implements AutoCloseable {
   private final StorageOptions storage;
   private final Map<String, RaftHost> running = new TreeMap<>();
   private final Map<Directory, HostDirectory> sharedLogs = new HashMap<>();
-  private volatile BiPredicate<String, String> isCut = (from, to) -> false;
+  private volatile BiPredicate<String, String> isCut = (_, _) -> false;
 
   Hosts(Topology topology, Path root) {
     this.topology = topology;
@@ -113,7 +113,7 @@ final class Hosts implements AutoCloseable {
           host.directory(log, storage, (owner, id) -> configure(owner, directory, id));
       sharedLogs.put(directory, shared);
       shared
-          .resumeAll(opened -> {})
+          .resumeAll(_ -> {})
           .join()
           .problems()
           .forEach((group, why) -> refusals.add(directory.log() + ", " + group + ": " + why));
@@ -146,7 +146,7 @@ final class Hosts implements AutoCloseable {
   private Transport transport(String node) {
     Transport real = GrpcTransport.builder().plaintext().listen(topology.address(node)).build();
     InvocationHandler filter =
-        (proxy, method, arguments) ->
+        (_, method, arguments) ->
             method.getName().equals("send") && isCut.test(node, ((Peer) arguments[1]).id().value())
                 ? true
                 : method.invoke(real, arguments);
@@ -162,7 +162,7 @@ final class Hosts implements AutoCloseable {
 
   /** Separates every host from every other, so that no stopping leader can hand over. */
   void partitionAll() {
-    isCut = (from, to) -> true;
+    isCut = (_, _) -> true;
   }
 
   void stop(String node) {

@@ -60,7 +60,7 @@ final class Operator {
     this.keeper = keeper;
     this.recovery =
         new DisasterRecovery(
-            new FileDisk(), new SecureRandom(), DisasterSteps.rocksDbReader(), progress -> {});
+            new FileDisk(), new SecureRandom(), DisasterSteps.rocksDbReader(), _ -> {});
   }
 
   void recover() throws IOException {
@@ -199,7 +199,7 @@ final class Operator {
     return plans.stream()
         .flatMap(plan -> plan.verdicts().stream())
         .filter(verdict -> verdict.group().value().equals(group))
-        .reduce((earlier, later) -> later);
+        .reduce((_, later) -> later);
   }
 
   /** Returns false if no plan has recovered the group, restored it or left it its majority. */

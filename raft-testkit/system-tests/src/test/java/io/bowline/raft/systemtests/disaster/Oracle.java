@@ -270,7 +270,7 @@ final class Oracle {
       try (RocksDB db = RocksDB.openReadOnly(options, path, families, handles)) {
         return scanForPosition(db, handles);
       }
-    } catch (RocksDBException corrupt) {
+    } catch (RocksDBException _) {
       return 0;
     }
   }

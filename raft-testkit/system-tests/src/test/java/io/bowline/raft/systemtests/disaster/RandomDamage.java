@@ -99,7 +99,7 @@ final class RandomDamage {
       } else if (roll < 25 && directory.isShared()) {
         damage.salvage(directory, dice.split().random());
       }
-    } catch (DirectoryRefusedException | StorageException expected) {
+    } catch (DirectoryRefusedException | StorageException _) {
       // A renewal refuses a damaged directory.
     }
   }

@@ -41,7 +41,7 @@ final class Rows {
       RocksService.of(COUNT, ROWS)
           .config(RocksConfig.defaults().withMemoryBytes(4 << 20))
           .command(APPEND, Rows::append)
-          .scan(LIST, (view, any) -> view.scan(ROWS).map(row -> row.getValue()).collect(joining()));
+          .scan(LIST, (view, _) -> view.scan(ROWS).map(row -> row.getValue()).collect(joining()));
 
   /** A command, without its padding, and its log index. */
   record Row(long index, String key) {}

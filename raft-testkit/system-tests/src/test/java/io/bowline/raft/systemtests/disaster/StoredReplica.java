@@ -140,7 +140,7 @@ final class StoredReplica {
       if (magic.equals("BBLK")) {
         int frames = at + OWN_BLOCK_HEADER;
         Block block = new Block(file, at, frames + in.getInt(at + 92), in.getLong(at + 96));
-        StoredReplica replica = replicas.computeIfAbsent("", any -> new StoredReplica());
+        StoredReplica replica = replicas.computeIfAbsent("", _ -> new StoredReplica());
         replica.blocks.add(block);
         replica.append(in, block, frames, block.end());
       } else if (magic.equals("BHB1")) {
@@ -154,7 +154,7 @@ final class StoredReplica {
       ByteBuffer in, Block block, int first, Map<String, StoredReplica> replicas) {
     for (int at = first; at < block.end(); at += RECORD_HEADER + in.getInt(at + 4)) {
       String owner = "%016x%016x".formatted(in.getLong(at + 8), in.getLong(at + 16));
-      StoredReplica replica = replicas.computeIfAbsent(owner, any -> new StoredReplica());
+      StoredReplica replica = replicas.computeIfAbsent(owner, _ -> new StoredReplica());
       int content = at + RECORD_HEADER;
       int end = content + in.getInt(at + 4);
       switch (in.getInt(at)) {

@@ -28,7 +28,7 @@ public final class SegmentFiles {
   public final SpareSegment spare;
 
   /** Receives the number of a segment whose entries could not be read. */
-  public volatile LongConsumer failedReadListener = segment -> {};
+  public volatile LongConsumer failedReadListener = _ -> {};
 
   /** A segment whose entries cannot be read back, even if its blocks pass their checksums; or 0. */
   public volatile long unusableSegment;

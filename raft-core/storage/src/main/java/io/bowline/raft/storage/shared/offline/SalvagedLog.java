@@ -188,7 +188,7 @@ public final class SalvagedLog {
       if (mayName(record.getKey(), owner)) {
         try {
           return MetadataCodec.identity(record.getValue(), segments.manifest(), owner);
-        } catch (RuntimeException expected) {
+        } catch (RuntimeException _) {
           // This record holds the corrupt bytes.
         }
       }

@@ -92,7 +92,7 @@ public final class SharedLogEditor implements AutoCloseable {
       throws IOException {
     // The cleaner never runs, so that entries stay in place while they are copied.
     SharedLog.Dependencies dependencies =
-        new SharedLog.Dependencies(disk, Runnable::run, cleaning -> {}, random);
+        new SharedLog.Dependencies(disk, Runnable::run, _ -> {}, random);
     SharedLogEditor editor =
         new SharedLogEditor(
             SharedLog.open(directory, cluster, node, StorageOptions.defaults(), dependencies));
@@ -246,7 +246,7 @@ public final class SharedLogEditor implements AutoCloseable {
   private void write(
       Incarnation owner, int bytes, Consumer<BlockBuilder> records, boolean needsProof)
       throws StorageException {
-    log.commitWriter.writeBlocking(new PendingWrite(owner, bytes, records, needsProof, any -> {}));
+    log.commitWriter.writeBlocking(new PendingWrite(owner, bytes, records, needsProof, _ -> {}));
   }
 
   @Override

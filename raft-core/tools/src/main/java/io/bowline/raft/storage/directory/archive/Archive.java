@@ -369,7 +369,7 @@ public final class Archive {
         if (!other.bootstrapId().equals(bootstrapId())) {
           term = Math.max(term, new Archive(other, group).highestTerm());
         }
-      } catch (IOException unreadable) {
+      } catch (IOException _) {
         // Damage elsewhere must not prevent a restore, whose margin covers a few later elections.
         term = highestTerm(other.backups(), term);
       }

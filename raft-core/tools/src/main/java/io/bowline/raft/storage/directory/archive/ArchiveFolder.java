@@ -113,7 +113,7 @@ record ArchiveFolder(Disk disk, Path path, FoundingId bootstrapId) {
   Content readOpen(long number) throws IOException {
     try {
       return read(openFile(number), number, MAX_FILE_BYTES);
-    } catch (NoSuchFileException e) {
+    } catch (NoSuchFileException _) {
       for (ArchiveSegment sealed : sealedSegments()) {
         if (sealed.number() == number) {
           return readSealed(sealed);

@@ -86,7 +86,7 @@ record ArchiveRecord(
     EntryBatch entries;
     try {
       entries = EntryBatch.decode(file.array(), start, start + length);
-    } catch (CorruptFrameException e) {
+    } catch (CorruptFrameException _) {
       return null;
     }
     FoundingId id = new FoundingId(in.getLong(), in.getLong());

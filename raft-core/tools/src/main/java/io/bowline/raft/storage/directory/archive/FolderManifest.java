@@ -151,7 +151,7 @@ record FolderManifest(
               .map(Long::valueOf)
               .toList(),
           State.valueOf(field.apply("state")));
-    } catch (IllegalArgumentException | DateTimeParseException malformed) {
+    } catch (IllegalArgumentException | DateTimeParseException _) {
       return null;
     }
   }

@@ -64,7 +64,7 @@ final class LockedFolder {
         if (lastEntry == null || lastEntry.id().index() < newest.last().index()) {
           lastEntry = files.verify(newest);
         }
-      } catch (StorageException corrupt) {
+      } catch (StorageException _) {
         newestBackup = null; // another backup is due at once
       }
     }

@@ -44,13 +44,13 @@ public final class DisasterPlanner {
     this.findings = new Findings(choices.acceptedLosses());
     for (Report report : this.reports) {
       for (Source source : report.sources()) {
-        groups.computeIfAbsent(source.group(), any -> new ArrayList<>()).add(source);
+        groups.computeIfAbsent(source.group(), _ -> new ArrayList<>()).add(source);
       }
       for (Replacement one : report.replacements()) {
-        replacements.computeIfAbsent(one.group(), any -> new ArrayList<>()).add(one);
+        replacements.computeIfAbsent(one.group(), _ -> new ArrayList<>()).add(one);
       }
     }
-    groups.replaceAll((group, sources) -> withoutSharedDatabases(sources));
+    groups.replaceAll((_, sources) -> withoutSharedDatabases(sources));
   }
 
   /** Returns the plan, which does not depend on the order of the reports. */
@@ -144,7 +144,7 @@ public final class DisasterPlanner {
             .sorted(comparing(Source::kind))
             .toList();
     for (Source one : all) {
-      Source owner = owners.computeIfAbsent(one.bootstrapId(), any -> one);
+      Source owner = owners.computeIfAbsent(one.bootstrapId(), _ -> one);
       if (one.replica() != null) {
         one.replica().recoveries().forEach(earlier -> owners.putIfAbsent(earlier.from(), one));
       } else if (!owner.group().equals(one.group())) {

@@ -303,7 +303,7 @@ class ArchiveCheckTest {
     new SegmentWriter(fixture.archive().files())
         .append(new ArchiveRecord(ArchiveFixture.ID, lowerTerm, 13, 3_000, 0, 0));
 
-    assertThat(new ArchiveVerifier(fixture.archive()).verify(done -> {}))
+    assertThat(new ArchiveVerifier(fixture.archive()).verify(_ -> {}))
         .singleElement()
         .asString()
         .contains("mixes two histories at entry 12@3");

@@ -163,7 +163,7 @@ class ArchiveTest {
         .isThrownBy(() -> fixture.archive().locateLast())
         .withMessageContainingAll("entry 30", "00:00:11Z (up to entry 12)");
     assertThat(fixture.indexAt(11_000)).isEqualTo(12);
-    assertThat(new ArchiveVerifier(fixture.archive()).verify(done -> {})).isEmpty();
+    assertThat(new ArchiveVerifier(fixture.archive()).verify(_ -> {})).isEmpty();
 
     fixture.backUp(30, 31_000);
     assertThat(fixture.archive().locateLast().last().index()).isEqualTo(30);
@@ -199,7 +199,7 @@ class ArchiveTest {
     flipByte(disk, newer, 100);
 
     assertThat(fixture.restoreTo(10_500).backup().file()).isEqualTo(older);
-    assertThat(new ArchiveVerifier(fixture.archive()).verify(done -> {}))
+    assertThat(new ArchiveVerifier(fixture.archive()).verify(_ -> {}))
         .singleElement()
         .asString()
         .contains("" + newer);
@@ -221,7 +221,7 @@ class ArchiveTest {
 
     for (int offset = 0; offset < disk.content(sealed).length; offset++) {
       flipByte(disk, sealed, offset);
-      assertThat(new ArchiveVerifier(fixture.archive()).verify(done -> {})).hasSize(1);
+      assertThat(new ArchiveVerifier(fixture.archive()).verify(_ -> {})).hasSize(1);
       flipByte(disk, sealed, offset);
     }
     flipByte(disk, sealed, -1);
@@ -253,19 +253,19 @@ class ArchiveTest {
     Path open = fixture.files(".open").get(0);
     flipByte(disk, open, -1);
 
-    assertThat(new ArchiveVerifier(fixture.archive()).verify(done -> {})).isEmpty();
+    assertThat(new ArchiveVerifier(fixture.archive()).verify(_ -> {})).isEmpty();
     assertThat(fixture.archive().ranges().get(0).lastIndex()).isEqualTo(11);
 
     flipByte(disk, open, 100);
 
-    assertThat(new ArchiveVerifier(fixture.archive()).verify(done -> {}))
+    assertThat(new ArchiveVerifier(fixture.archive()).verify(_ -> {}))
         .singleElement()
         .asString()
         .contains("" + open);
 
     restart().appendUpTo(12, 11_500);
 
-    assertThat(new ArchiveVerifier(fixture.archive()).verify(done -> {})).isEmpty();
+    assertThat(new ArchiveVerifier(fixture.archive()).verify(_ -> {})).isEmpty();
     assertThat(fixture.indexAt(11_500)).isEqualTo(12);
   }
 
@@ -283,7 +283,7 @@ class ArchiveTest {
     assertThatIOException()
         .isThrownBy(() -> fixture.archive().locateLast())
         .withMessageContainingAll("entry 13", "(up to entry 11)");
-    assertThat(new ArchiveVerifier(fixture.archive()).verify(done -> {}))
+    assertThat(new ArchiveVerifier(fixture.archive()).verify(_ -> {}))
         .singleElement()
         .asString()
         .contains("12..12");

@@ -213,7 +213,7 @@ class ArchiverTest {
 
     for (CrashDisk each : List.of(disk, killed)) {
       ArchiveFixture reader = new ArchiveFixture(each.afterPowerCut(false));
-      assertThat(new ArchiveVerifier(reader.archive()).verify(done -> {})).isEmpty();
+      assertThat(new ArchiveVerifier(reader.archive()).verify(_ -> {})).isEmpty();
       assertThat(reader.indexAt(2_000)).isEqualTo(25);
     }
   }
@@ -234,12 +234,12 @@ class ArchiverTest {
         }
         running.backUp(48, 5 * HOUR);
         finished = running.archiver.prune(5 * HOUR) > 0;
-      } catch (CrashDisk.PowerCut expected) {
+      } catch (CrashDisk.PowerCut _) {
         // The states after the crash are checked below.
       }
       for (CrashDisk state : crashing.sampleCrashStates(random, 4)) {
         Archive archive = new ArchiveFixture(state).archive();
-        assertThat(new ArchiveVerifier(archive).verify(done -> {})).isEmpty();
+        assertThat(new ArchiveVerifier(archive).verify(_ -> {})).isEmpty();
         assertThat(archive.locate(durable).last().index()).isEqualTo(durable);
         ArchiveFixture restarted = restartOn(state);
         restarted.appendUpTo(60, 6 * HOUR);

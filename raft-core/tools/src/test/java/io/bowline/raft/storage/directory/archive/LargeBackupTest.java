@@ -19,7 +19,7 @@ class LargeBackupTest {
     AtomicInteger fsyncs = new AtomicInteger();
 
     try (PendingBackup backup = fixture.archiver.beginBackup(1_000)) {
-      disk.before(Operation.FORCE, call -> fsyncs.incrementAndGet());
+      disk.before(Operation.FORCE, _ -> fsyncs.incrementAndGet());
       backup.write(new byte[32 << 20]);
 
       assertThat(fsyncs).hasValue(1);

@@ -44,7 +44,7 @@ class MergedArchivesTest {
   }
 
   private List<String> verify() throws IOException {
-    return new ArchiveVerifier(copy.archive()).verify(done -> {});
+    return new ArchiveVerifier(copy.archive()).verify(_ -> {});
   }
 
   private void assertRefused() throws IOException {

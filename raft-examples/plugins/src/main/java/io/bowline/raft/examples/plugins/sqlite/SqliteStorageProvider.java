@@ -121,7 +121,7 @@ public final class SqliteStorageProvider implements StorageProvider {
   public RaftStorage resume(ClusterId cluster, GroupId group, NodeId node, RandomGenerator random)
       throws StorageException {
     owner().requireOwner(directory.toString(), cluster, group, node);
-    return open((database, snapshots) -> {
+    return open((database, _) -> {
       // Read the identity again, because another process may have held the lock until now.
       MetadataTables metadata = new MetadataTables(database);
       Identity found = metadata.identity();

@@ -222,7 +222,7 @@ final class Connection {
   void awaitClosed() {
     try {
       in.transferTo(OutputStream.nullOutputStream());
-    } catch (IOException closed) {
+    } catch (IOException _) {
       LOG.debug("the connection to {} has ended: {}", remote(), closeReason());
     }
   }

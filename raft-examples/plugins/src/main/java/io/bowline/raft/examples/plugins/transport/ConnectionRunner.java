@@ -63,7 +63,7 @@ final class ConnectionRunner {
   synchronized void executeWithRetry(Runnable task) {
     try {
       execute(task);
-    } catch (IOException e) {
+    } catch (IOException _) {
       if (!closed) {
         Future<?> _ = timer.schedule(() -> executeWithRetry(task), 1, TimeUnit.SECONDS);
       }
@@ -126,7 +126,7 @@ final class ConnectionRunner {
       if (!threads.awaitTermination(10, TimeUnit.SECONDS)) {
         LOG.warn("a thread of the transport is still running 10 s after it was closed");
       }
-    } catch (InterruptedException e) {
+    } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
     }
   }

@@ -46,7 +46,7 @@ class SqliteConformanceTest extends StorageConformance {
           Proxy.newProxyInstance(
               getClass().getClassLoader(),
               new Class<?>[] {StorageProvider.class},
-              (proxy, method, arguments) -> {
+              (_, method, arguments) -> {
                 try {
                   Object result = method.invoke(provider, arguments);
                   if (result instanceof RaftStorage storage) {

@@ -25,7 +25,7 @@ final class ChildMain {
   public static void main(String[] args) throws Exception {
     // A system's threads would otherwise keep a failed process alive.
     Thread.currentThread()
-        .setUncaughtExceptionHandler((thread, failure) -> {
+        .setUncaughtExceptionHandler((_, failure) -> {
           LoggerFactory.getLogger(ChildMain.class).error("the process failed", failure);
           System.out.println("error=1"); // Ends the parent's wait for an answer.
           System.exit(1);

@@ -164,7 +164,7 @@ final class Deployment implements AutoCloseable {
     setResting(false);
     if (system.isStore()) {
       runUntilCompiled(
-          List.of(workload), perSecond, REWARM_STEP_SECONDS, MAX_REWARM_SECONDS, step -> {});
+          List.of(workload), perSecond, REWARM_STEP_SECONDS, MAX_REWARM_SECONDS, _ -> {});
     }
     Usage before = usage();
     Report result =

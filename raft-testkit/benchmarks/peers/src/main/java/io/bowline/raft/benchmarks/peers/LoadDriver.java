@@ -127,7 +127,7 @@ final class LoadDriver {
         };
     if (workload.readsCounter()) {
       // Raise the count, so that an earlier count is a wrong answer.
-      client.writes(Workload.SMALL_1.bytes).get().exceptionally(failure -> FAILURE).join();
+      client.writes(Workload.SMALL_1.bytes).get().exceptionally(_ -> FAILURE).join();
     }
     long appliedBefore = applied();
     List<Supplier<CompletableFuture<Outcome<Long>>>> calls =
@@ -197,7 +197,7 @@ final class LoadDriver {
     mixedWritesStarted.increment();
     return write
         .get()
-        .whenComplete((outcome, failure) -> {
+        .whenComplete((outcome, _) -> {
           if (outcome instanceof Outcome.Committed) {
             mixedWritesAcknowledged.increment();
           }
@@ -209,7 +209,7 @@ final class LoadDriver {
     long lowest = initialCount + mixedWritesAcknowledged.sum();
     return caller
         .read()
-        .whenComplete((outcome, failure) -> {
+        .whenComplete((outcome, _) -> {
           long highest = initialCount + mixedWritesStarted.sum();
           if (outcome instanceof Outcome.Committed<Long> done
               && (done.reply() < lowest || done.reply() > highest)) {
@@ -242,7 +242,7 @@ final class LoadDriver {
 
   private void callAndWait(Supplier<CompletableFuture<Outcome<Long>>> call, Recorder latencies) {
     long began = System.nanoTime();
-    if (call.get().exceptionally(failure -> FAILURE).join() instanceof Outcome.Committed) {
+    if (call.get().exceptionally(_ -> FAILURE).join() instanceof Outcome.Committed) {
       latencies.recordValue(System.nanoTime() - began);
       acknowledged.increment();
     } else {
@@ -284,7 +284,7 @@ final class LoadDriver {
               for (int i = 0; i < due; i++) {
                 var _ =
                     call.get()
-                        .whenComplete((outcome, failure) -> {
+                        .whenComplete((outcome, _) -> {
                           latencies.recordValue(System.nanoTime() - dueAt);
                           (outcome instanceof Outcome.Committed ? acknowledged : failed).add(1);
                         });

@@ -93,7 +93,7 @@ final class BackupReader {
       try {
         Archive folder = Archive.find(disk, path).get(0);
         if (folder.cluster() == null || directory.cluster().value().equals(folder.cluster())) {
-          groups.computeIfAbsent(group, any -> new ArrayList<>()).add(folder);
+          groups.computeIfAbsent(group, _ -> new ArrayList<>()).add(folder);
         }
       } catch (IOException e) {
         problems.accept(ReadErrors.describeDamage(path, e));
@@ -115,7 +115,7 @@ final class BackupReader {
     folders.sort(Comparator.comparing(Archive::lastDate));
     try {
       return List.of(ArchiveSearch.currentHistory(folders));
-    } catch (StorageException ambiguous) {
+    } catch (StorageException _) {
       return folders; // The plan chooses among their bootstrap IDs, or asks.
     }
   }

@@ -113,12 +113,12 @@ public final class Reporter {
     for (ApplyFolder folder : folders) {
       replacements.addAll(folder.readSummary().replacements());
     }
-    Report inPlace = addLogs(directory, current, Set.of(), group -> true);
+    Report inPlace = addLogs(directory, current, Set.of(), _ -> true);
     for (ApplyFolder folder : folders) {
       Summary summary = folder.readSummary();
       // The logs of all other groups were copied, and the copies may have changed or gone since.
       Predicate<GroupId> isMoved =
-          folder.isInstalled() ? summary.movedGroups()::contains : group -> true;
+          folder.isInstalled() ? summary.movedGroups()::contains : _ -> true;
       Logs old = read(folder.oldFiles(), Owner.of(directory));
       movedLogs.put(folder.code(), old);
       addLogs(directory, old, Set.of(Flag.MOVED_ASIDE), isMoved);

@@ -241,7 +241,7 @@ public final class AeronCounter implements Adapter {
                           .collect(Collectors.joining(",")))
                   .egressChannel(LARGE_UDP + ANY_PORT)
                   .messageTimeoutNs(TimeUnit.MINUTES.toNanos(1))
-                  .egressListener((session, time, in, offset, length, header) -> {
+                  .egressListener((_, _, in, offset, _, _) -> {
                     count = in.getLong(offset);
                     sent.remove().result().complete(SUCCESS);
                   }));

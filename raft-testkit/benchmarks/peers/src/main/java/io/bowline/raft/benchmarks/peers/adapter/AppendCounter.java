@@ -15,7 +15,7 @@ public final class AppendCounter {
   /** Wraps the transport in a proxy, which also fits the baseline's version of the interface. */
   Transport observe(Transport real) {
     InvocationHandler handler =
-        (proxy, method, arguments) -> {
+        (_, method, arguments) -> {
           if (method.getName().equals("send")
               && arguments[2] instanceof AppendEntries append
               && append.entries().count() > 0) {

@@ -40,7 +40,7 @@ public final class BowlineBank implements Adapter {
   private static final RocksService BANK =
       RocksService.of(CENTS)
           .command(DEPOSIT, (in, tx) -> tx.merge(CENTS, in.account(), in.cents(), Long::sum))
-          .scan(TOTAL, (view, any) -> view.scan(CENTS).mapToLong(Map.Entry::getValue).sum());
+          .scan(TOTAL, (view, _) -> view.scan(CENTS).mapToLong(Map.Entry::getValue).sum());
 
   private final KeySpace accounts;
   private final Certificates certificates;
@@ -94,7 +94,7 @@ public final class BowlineBank implements Adapter {
               IntStream.range(first, end)
                   .mapToObj(account -> deposit(account).thenApply(Outcome::orElseThrow))
                   .toArray(CompletableFuture<?>[]::new))
-          .thenApply(done -> SUCCESS);
+          .thenApply(_ -> SUCCESS);
     }
 
     @Override

@@ -56,7 +56,7 @@ public record BowlineCounter(int groups, @Nullable Certificates certificates) im
         counter(host, group(i)).storage(log.place(group(i))).bootstrap(members(endpoints));
       }
     } else {
-      var _ = log.resumeAll(opened -> {});
+      var _ = log.resumeAll(_ -> {});
     }
     return host;
   }

@@ -98,7 +98,7 @@ public record BowlineStore(KeySpace keys) implements Adapter {
               IntStream.range(first, end)
                   .mapToObj(number -> put(keys.key(number), keys.valueBytes()))
                   .toArray(CompletableFuture<?>[]::new))
-          .thenApply(done -> SUCCESS);
+          .thenApply(_ -> SUCCESS);
     }
 
     @Override

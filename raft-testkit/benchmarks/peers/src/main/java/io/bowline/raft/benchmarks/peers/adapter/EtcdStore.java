@@ -142,7 +142,7 @@ public record EtcdStore(KeySpace keys, String program, @Nullable Certificates ce
     public Supplier<CompletableFuture<Outcome<Long>>> writes(int bytes) {
       return () ->
           Caller.<PutResponse>call(
-              reply -> leader().put(put(keys.randomKey(), bytes), reply), any -> true);
+              reply -> leader().put(put(keys.randomKey(), bytes), reply), _ -> true);
     }
 
     private static PutRequest put(String key, int bytes) {
@@ -221,7 +221,7 @@ public record EtcdStore(KeySpace keys, String program, @Nullable Certificates ce
                           created.countDown();
                         }
                       },
-                      failure -> {})); // The caller notices that events are missing.
+                      _ -> {})); // The caller notices that events are missing.
       for (int number = 0; number < KeySpace.DIRECTORIES; number++) {
         String directory = KeySpace.directory(number);
         stream.onNext(

@@ -47,7 +47,7 @@ final class PlainGrpc {
                     .addMethod(
                         STREAM,
                         ServerCalls.asyncBidiStreamingCall(
-                            replies -> new Receiver<>(role.apply(replies), failure -> {})))
+                            replies -> new Receiver<>(role.apply(replies), _ -> {})))
                     .build())
             .build()
             .start();

@@ -65,7 +65,7 @@ public final class PlainReplication implements Adapter {
               queue.drainTo(batch, MAX_BATCH_WRITES - 1);
               handler.accept(batch);
             }
-          } catch (InterruptedException e) {
+          } catch (InterruptedException _) {
             Thread.currentThread().interrupt();
           }
         };
