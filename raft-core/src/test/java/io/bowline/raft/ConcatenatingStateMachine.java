@@ -54,7 +54,7 @@ class ConcatenatingStateMachine implements StateMachine<String, String>, Snapsho
     static Durable load(Path file) throws IOException {
       List<String> lines = Files.readAllLines(file);
       Durable machine = new Durable();
-      machine.journal = lines.get(0);
+      machine.journal = lines.getFirst();
       lines.stream()
           .skip(1)
           .map(line -> line.split("=", 2))

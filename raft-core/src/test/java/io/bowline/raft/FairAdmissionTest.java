@@ -107,7 +107,7 @@ class FairAdmissionTest {
         CompletableFuture<Outcome<Long>> stop = one.node.propose("stop");
         stopped.acquire();
         List<CompletableFuture<ClientReply>> flood = flooder.submit(300);
-        CompletableFuture<ClientReply> lightRequest = lightClient.submit(1).get(0);
+        CompletableFuture<ClientReply> lightRequest = lightClient.submit(1).getFirst();
         resume.release();
 
         committed(stop);

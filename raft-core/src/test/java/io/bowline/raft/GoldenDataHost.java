@@ -156,7 +156,7 @@ final class GoldenDataHost implements AutoCloseable {
         provider.resume(CLUSTER, group, NodeId.of("n1"), new SplittableRandom(1))) {
       Identity identity = storage.identity();
       add(lines, "identity", identity.incarnation(), identity.before(), identity.past().joined());
-      add(lines, "boots", identity.startCounter(), identity.starts().nonces().get(0));
+      add(lines, "boots", identity.startCounter(), identity.starts().nonces().getFirst());
       add(lines, "bootstrap", identity.founding().state(), identity.founding().id());
       describe(lines, identity.list());
       Peer vote = storage.ballot().votedFor();

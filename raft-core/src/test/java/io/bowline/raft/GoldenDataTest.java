@@ -170,8 +170,8 @@ class GoldenDataTest {
 
     Membership membership = node.status().join().membership();
     assertThat(membership.describe()).containsExactly("n1 VOTER n1:1", "n3 LEARNER n3:1");
-    assertThat(membership.members().get(0).priority()).isEqualTo(7);
-    assertThat(membership.members().get(0).attributes()).containsExactly("zone=a");
+    assertThat(membership.members().getFirst().priority()).isEqualTo(7);
+    assertThat(membership.members().getFirst().attributes()).containsExactly("zone=a");
     assertThat(membership.removed()).hasSize(1);
     assertThat(membership.settings()).isEqualTo(SETTINGS.withLevels(featureLevel, 2));
 

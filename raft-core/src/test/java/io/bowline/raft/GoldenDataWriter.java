@@ -192,7 +192,7 @@ final class GoldenDataWriter {
 
   /** Returns the incarnation from the first line of a replica's listing. */
   static Incarnation incarnationIn(Path listing) throws IOException {
-    String line = Files.readAllLines(listing).get(0);
+    String line = Files.readAllLines(listing).getFirst();
     return Incarnation.parse(line.substring(line.indexOf('[') + 1, line.indexOf(',')));
   }
 

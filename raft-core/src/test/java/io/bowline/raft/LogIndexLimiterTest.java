@@ -52,10 +52,10 @@ class LogIndexLimiterTest {
             write.run();
             return host.indexLimiter.indexBytes() <= LIMIT;
           });
-      assertThat(nodes.get(0).runtime().snapshots().newest()).isNull();
+      assertThat(nodes.getFirst().runtime().snapshots().newest()).isNull();
 
       // One snapshot frees nothing. A group that stays idle after it must still be able to shrink.
-      RaftNode<String, Long> idle = nodes.get(0);
+      RaftNode<String, Long> idle = nodes.getFirst();
       host.indexLimiter.setLimit(Long.MAX_VALUE);
       for (int i = 0; i < 2 * MAX_WRITES; i++) {
         committed(idle.propose("x"));

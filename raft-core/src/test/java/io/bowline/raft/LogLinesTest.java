@@ -37,7 +37,7 @@ class LogLinesTest {
 
   @Test
   void firstLineNamesTheRelease() {
-    assertThat(log.lines("INFO").get(0)).containsPattern("starting Bowline .*preview \\d+");
+    assertThat(log.lines("INFO").getFirst()).containsPattern("starting Bowline .*preview \\d+");
   }
 
   @Test

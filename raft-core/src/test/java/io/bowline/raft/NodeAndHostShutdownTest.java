@@ -212,7 +212,7 @@ class NodeAndHostShutdownTest {
     machine.onApply = _ -> calledLate.set(true);
     stuck.countDown();
     assertThat(node.close(Polling.PATIENCE)).isTrue();
-    assertThat(calls.get(0).orTimeout(20, SECONDS).join()).isNotNull();
+    assertThat(calls.getFirst().orTimeout(20, SECONDS).join()).isNotNull();
     awaitIdle(node);
     assertThat(calledLate).as("the state machine was called again after close").isFalse();
   }

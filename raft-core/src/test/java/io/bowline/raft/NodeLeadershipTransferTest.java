@@ -70,7 +70,7 @@ class NodeLeadershipTransferTest extends ThreeHostsTestBase {
   void closingLeaderReportsUnhealthyThenTransfersLeadership() {
     NodeId old = hosts.leader();
     List<CompletableFuture<Outcome<Long>>> calls = propose(hosts.node(old));
-    awaitResult(calls.get(0));
+    awaitResult(calls.getFirst());
 
     hosts.close(old);
 

@@ -97,7 +97,7 @@ class RecoveredGroupTest {
   }
 
   private RaftNode<String, Long> leader() {
-    return await().until(this::leaders, found -> found.size() == 1).get(0);
+    return await().until(this::leaders, found -> found.size() == 1).getFirst();
   }
 
   private void commit(String command) {
@@ -122,8 +122,8 @@ class RecoveredGroupTest {
             sums ->
                 sums.size() == 1
                     && outcome(leader().read("sum")) instanceof Outcome.Committed<Long> read
-                    && read.reply().equals(sums.get(0)))
-        .get(0);
+                    && read.reply().equals(sums.getFirst()))
+        .getFirst();
   }
 
   private void bootstrapAll() throws RaftException {

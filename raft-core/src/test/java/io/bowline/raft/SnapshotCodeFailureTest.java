@@ -259,7 +259,7 @@ class SnapshotCodeFailureTest {
           .isNotInstanceOf(Outcome.Committed.class);
     } else if (injected != Fault.INTERRUPTS) {
       await().untilAsserted(() -> assertThat(halted).hasSize(1));
-      assertThat(halted.get(0))
+      assertThat(halted.getFirst())
           .contains(injected == Fault.ERROR ? "NoClassDefFoundError" : "IllegalStateException")
           .doesNotContain("injected failure");
       groups.close();

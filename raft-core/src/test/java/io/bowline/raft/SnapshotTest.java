@@ -179,7 +179,7 @@ class SnapshotTest {
 
     openWithoutWaiting(false, SnapshotCompression.NONE);
     await().untilAsserted(() -> assertThat(halted).isNotEmpty());
-    assertThat(halted.get(0)).contains("compression code 16", "SnapshotConfig.withCompression");
+    assertThat(halted.getFirst()).contains("compression code 16", "SnapshotConfig.withCompression");
     stop();
     assertThat(committed(open(false, custom).read("sum")))
         .isEqualTo(sum * 31 + "begins".hashCode());

@@ -189,7 +189,7 @@ class StateMachineFailureTest {
       boolean halts = expected == Result.HALTED;
       if (halts) {
         await().until(() -> !one.halted().isEmpty());
-        assertThat(one.halted().get(0)).contains(reason(fault));
+        assertThat(one.halted().getFirst()).contains(reason(fault));
       }
       if (expected == Result.IN_TIME || expected == Result.CALLER_WAITS) {
         reached.await();
@@ -342,7 +342,7 @@ class StateMachineFailureTest {
       List<CompletableFuture<Outcome<Long>>> calls = new ArrayList<>();
       calls.add(one.node.propose("twice"));
 
-      assertThat(outcome(calls.get(0))).isInstanceOf(Outcome.Unknown.class);
+      assertThat(outcome(calls.getFirst())).isInstanceOf(Outcome.Unknown.class);
       await().until(() -> !one.halted().isEmpty());
       await()
           .untilAsserted(() ->
@@ -366,7 +366,7 @@ class StateMachineFailureTest {
 
       assertThat(outcome(one.node.propose("x"))).isInstanceOf(Outcome.Unknown.class);
       await().until(() -> !one.halted().isEmpty());
-      assertThat(one.halted().get(0))
+      assertThat(one.halted().getFirst())
           .startsWith("decoding the command at index ")
           .contains("IllegalArgumentException")
           .contains("docs/operations/failing-command.md#undecodable-command");

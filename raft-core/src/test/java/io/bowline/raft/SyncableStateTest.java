@@ -150,7 +150,7 @@ class SyncableStateTest {
     }
     commit("first");
     await().until(() -> nodes.stream().allMatch(node -> node.status().join().lastApplied() > 1));
-    return nodes.get(0);
+    return nodes.getFirst();
   }
 
   private GroupBuilder<String, Long> describe(Member member) throws RaftException {
@@ -277,11 +277,11 @@ class SyncableStateTest {
   @Tag("slow")
   void restoreWithoutSpaceIsRepeatedWhenSpaceReturns() throws RaftException {
     long index = ((SnapshotOutcome.Taken) start(2).snapshot().join()).index();
-    hosts.get(0).close();
+    hosts.getFirst().close();
     outOfSpace = true;
 
     RaftNode<String, Long> node =
-        describe(RestartableClusterFixture.INITIAL_MEMBERS.members().get(0)).resume();
+        describe(RestartableClusterFixture.INITIAL_MEMBERS.members().getFirst()).resume();
     await().until(() -> node.status().join().service().trouble().orElse("").contains("no space"));
     outOfSpace = false;
 

@@ -58,7 +58,7 @@ class ReplicaRequestSenderTest {
   }
 
   private HostMessage.Reply refusal() {
-    long id = ((HostMessage.Request) sent.get(0)).requestId();
+    long id = ((HostMessage.Request) sent.getFirst()).requestId();
     return new HostMessage.Reply(id, HostResult.failed("no such group"));
   }
 

@@ -40,7 +40,7 @@ class BackupJobTest {
     node.runtime.backup(slow, null, timeoutNanos, outcomes::add);
     environment.run();
     assertThat(outcomes).hasSize(1);
-    return outcomes.get(0);
+    return outcomes.getFirst();
   }
 
   @Test
@@ -68,7 +68,7 @@ class BackupJobTest {
     List<BackupOutcome> outcomes = new ArrayList<>();
     node.runtime.backup(sink, head, OptionalLong.empty(), outcomes::add);
     environment.advance(SECOND);
-    return outcomes.get(0);
+    return outcomes.getFirst();
   }
 
   @Test

@@ -182,7 +182,7 @@ class NodeRuntimeTest {
     node.offer(1);
     node.offerRead();
 
-    assertThat(node.outcomes.get(0)).asString().startsWith("unknown: the node was closed");
+    assertThat(node.outcomes.getFirst()).asString().startsWith("unknown: the node was closed");
     assertThat(node.outcomes.subList(1, node.outcomes.size()))
         .hasSize(5)
         .hasOnlyElementsOfType(Refusal.Closed.class);

@@ -51,7 +51,7 @@ public final class LogCapture implements AutoCloseable {
 
   /** Waits for a line that contains the text, and returns the first one. */
   String awaitLine(String text) {
-    return await().until(() -> lines(text), found -> !found.isEmpty()).get(0);
+    return await().until(() -> lines(text), found -> !found.isEmpty()).getFirst();
   }
 
   @Override

@@ -140,7 +140,7 @@ final class GrpcListener {
 
   private static IOException cannotListen(HostPort listen, IOException e) {
     List<Throwable> chain = CauseChain.of(e);
-    Throwable root = chain.get(chain.size() - 1);
+    Throwable root = chain.getLast();
     String detail = String.valueOf(root.getMessage());
     String remedy =
         NettySocketErrors.isAddressInUse(root)

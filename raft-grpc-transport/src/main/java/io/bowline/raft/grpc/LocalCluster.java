@@ -187,7 +187,7 @@ public final class LocalCluster<C, R> implements AutoCloseable {
     List.copyOf(running.values()).forEach(node -> open(node, initial));
     clientTransport = GrpcClientTransport.plaintext();
     client =
-        node(voters.get(0).id())
+        node(voters.getFirst().id())
             .clientBuilder()
             .transport(clientTransport)
             .timeout(MAX_WAIT)

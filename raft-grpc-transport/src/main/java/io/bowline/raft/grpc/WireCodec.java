@@ -138,11 +138,11 @@ public final class WireCodec {
     if (packets.isEmpty() && bytes.length > 0) {
       return null;
     }
-    if (packets.size() != 1 || !type.isInstance(packets.get(0))) {
+    if (packets.size() != 1 || !type.isInstance(packets.getFirst())) {
       throw new IOException(
           "the " + bytes.length + " bytes are not one " + name + ": check the transport's framing");
     }
-    return type.cast(packets.get(0));
+    return type.cast(packets.getFirst());
   }
 
   private static byte[] checkLength(byte[] bytes) throws IOException {

@@ -45,13 +45,13 @@ class BusyConnectionsOverGrpcTest {
       }
 
       connections.forEach(connection -> call(connection, listener));
-      call(connections.get(0), listener);
+      call(connections.getFirst(), listener);
       int whileSeveralWereBusy = postponed.get();
       assertThat(whileSeveralWereBusy).isPositive();
       await().until(() -> ran.get() == whileSeveralWereBusy);
 
       for (int i = 0; i < 10; i++) {
-        call(connections.get(0), listener);
+        call(connections.getFirst(), listener);
       }
       // Another connection's late control frame may postpone one call.
       assertThat(postponed.get() - whileSeveralWereBusy).isLessThan(5);

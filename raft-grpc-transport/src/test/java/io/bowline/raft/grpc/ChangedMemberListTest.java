@@ -196,7 +196,7 @@ class ChangedMemberListTest {
     for (String address : addresses) {
       try (var client =
           nodes
-              .get(0)
+              .getFirst()
               .clientBuilder()
               .addresses(List.of(address))
               .timeout(Polling.TIMEOUT)
@@ -214,7 +214,7 @@ class ChangedMemberListTest {
     await()
         .untilAsserted(() -> {
           nodes.forEach(node -> node.admin().forced().change(moves).join());
-          Membership stored = nodes.get(0).status().join().membership();
+          Membership stored = nodes.getFirst().status().join().membership();
           assertThat(hosts)
               .allMatch(host -> stored.member(host.node()).address().equals(host.address()));
         });

@@ -78,7 +78,7 @@ class ClientChannelPoolTest {
               .toList();
       await().during(Duration.ofMillis(200)).until(() -> node.accepted.size() == 1);
 
-      streams.get(0).close();
+      streams.getFirst().close();
       clients.connect(node.address(), new RecordingListener());
 
       await().until(() -> node.accepted.size() == 2);

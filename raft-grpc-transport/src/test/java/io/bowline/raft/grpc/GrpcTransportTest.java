@@ -81,7 +81,7 @@ class GrpcTransportTest {
     n1.send(n2, new Message.AppendEntries(n1.id, 4, 2, new EntryId(7, 3), entries, 6));
 
     await().until(() -> !n2.received.isEmpty());
-    Message.AppendEntries got = (Message.AppendEntries) n2.messages().get(0);
+    Message.AppendEntries got = (Message.AppendEntries) n2.messages().getFirst();
     assertThat(got.entries().lastIndex()).isEqualTo(107);
     assertThat(TestHost.bytes(got.entries())).isEqualTo(TestHost.bytes(entries));
     assertThat(got.prev()).isEqualTo(new EntryId(7, 3));

@@ -194,7 +194,8 @@ class HostDirectoriesTest {
   void statusOfIdleGroupReportsLiveMembersWithoutResumingHeartbeats() {
     await()
         .during(Duration.ofMillis(1_500))
-        .until(() -> leader(GOOD.get(0)).orElseThrow().status().join().mayFail().orElse(-1) == 1);
+        .until(
+            () -> leader(GOOD.getFirst()).orElseThrow().status().join().mayFail().orElse(-1) == 1);
 
     assertThat(messages).hasValue(0);
   }
@@ -228,7 +229,7 @@ class HostDirectoriesTest {
     beforeBadFsync = released::join;
     try (CapturedWarnings warnings =
         new CapturedWarnings(Class.forName("io.bowline.raft.runtime.observe.NodeObserver"))) {
-      RaftHost first = hosts.get(0);
+      RaftHost first = hosts.getFirst();
       // Force a new term in each group of the hung directory. n1 cannot persist that term, so it
       // stops answering heartbeats for those groups.
       BAD.stream()

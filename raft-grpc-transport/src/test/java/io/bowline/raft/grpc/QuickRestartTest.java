@@ -123,9 +123,7 @@ class QuickRestartTest {
     assertThat(sorted.get(sorted.size() / 2))
         .as("median")
         .isLessThan(ELECTION_TIMEOUT.multipliedBy(2));
-    assertThat(sorted.get(sorted.size() - 1))
-        .as("worst")
-        .isLessThan(ELECTION_TIMEOUT.multipliedBy(4));
+    assertThat(sorted.getLast()).as("worst").isLessThan(ELECTION_TIMEOUT.multipliedBy(4));
   }
 
   private Duration restartLeader(long pauseMillis) throws Exception {
@@ -147,6 +145,6 @@ class QuickRestartTest {
     return all.stream().allMatch(one -> one.leader() != null)
         && all.stream().map(NodeStatus::term).distinct().count() == 1
         && all.stream().map(NodeStatus::lastApplied).distinct().count() == 1
-        && all.get(0).membership().members().stream().allMatch(m -> m.incarnation() != null);
+        && all.getFirst().membership().members().stream().allMatch(m -> m.incarnation() != null);
   }
 }

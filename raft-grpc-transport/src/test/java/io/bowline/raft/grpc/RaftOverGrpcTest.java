@@ -98,7 +98,7 @@ class RaftOverGrpcTest {
       for (int i = 0; i < 1_000; i++) {
         calls.add(client.submit("word"));
       }
-      assertThat(awaitOutcome(calls.get(0))).isInstanceOf(Outcome.Committed.class);
+      assertThat(awaitOutcome(calls.getFirst())).isInstanceOf(Outcome.Committed.class);
       hosts.get(LEADER).close();
       for (int i = 0; i < 1_000; i++) {
         calls.add(client.submit("word"));
@@ -116,7 +116,7 @@ class RaftOverGrpcTest {
 
   @Test
   void followerReadsSeeOwnWritesAndFailOver() throws Exception {
-    RaftHost follower = hosts.get(0);
+    RaftHost follower = hosts.getFirst();
     try (RaftClient<String, Long> client = builder().readFrom(follower.address()).open()) {
       for (long count = 1; count <= 2; count++) {
         Outcome.Committed<Long> written = (Outcome.Committed<Long>) client.submitAndWait("word");
@@ -147,7 +147,7 @@ class RaftOverGrpcTest {
         for (int i = 0; i < 50; i++) {
           calls.add(client.submit("word" + i));
         }
-        awaitOutcome(calls.get(calls.size() - 1));
+        awaitOutcome(calls.getLast());
       }
     }
 

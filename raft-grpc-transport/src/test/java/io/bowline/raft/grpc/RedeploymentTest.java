@@ -81,6 +81,6 @@ class RedeploymentTest {
       urls.add(Path.of(entry).toUri().toURL());
     }
     LOADERS.add(new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader()));
-    return LOADERS.get(LOADERS.size() - 1);
+    return LOADERS.getLast();
   }
 }

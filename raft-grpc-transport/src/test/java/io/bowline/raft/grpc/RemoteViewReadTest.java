@@ -101,7 +101,7 @@ class RemoteViewReadTest {
     await()
         .during(ATTEMPT.multipliedBy(5).dividedBy(2))
         .atMost(Duration.ofSeconds(30))
-        .until(() -> calls.size() == 1 && !calls.get(0).getAsBoolean());
+        .until(() -> calls.size() == 1 && !calls.getFirst().getAsBoolean());
     assertThat(client.submitAndWait("y").hasReply()).isTrue();
     release.countDown();
 
@@ -117,6 +117,6 @@ class RemoteViewReadTest {
     client.close();
 
     assertThat(read.join().hasReply()).isFalse();
-    await().until(() -> calls.get(0).getAsBoolean());
+    await().until(() -> calls.getFirst().getAsBoolean());
   }
 }

@@ -114,7 +114,7 @@ class RoutineOperationsTest {
   }
 
   private FoundingId bootstrapId(GroupId group) {
-    return hosts.get(IDS.get(0)).groups().get(group).status().join().founding().founding();
+    return hosts.get(IDS.getFirst()).groups().get(group).status().join().founding().founding();
   }
 
   private void open(NodeId id, String address) throws RaftException {
@@ -166,7 +166,7 @@ class RoutineOperationsTest {
   }
 
   private GroupAdmin admin() {
-    return hosts.get(IDS.get(0)).groups().get(MAIN).admin().groups();
+    return hosts.get(IDS.getFirst()).groups().get(MAIN).admin().groups();
   }
 
   private NodeId follower() {

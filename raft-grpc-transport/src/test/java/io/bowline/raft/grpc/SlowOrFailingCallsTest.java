@@ -90,7 +90,7 @@ class SlowOrFailingCallsTest {
   /** The long timeouts ensure that only the node's replies end or move a call. */
   private RaftClientBuilder<String, String> client() {
     return nodes
-        .get(0)
+        .getFirst()
         .clientBuilder()
         .transport(transport)
         .timeout(PATIENCE.multipliedBy(2))
@@ -132,7 +132,7 @@ class SlowOrFailingCallsTest {
       CompletableFuture<Outcome<String>> slow = client.query("slow");
       await().until(() -> runs.get() == 1);
       // A later read has timed out, so the node's limit for the first has passed too.
-      assertThat(nodes.get(0).read("later").join().hasReply()).isFalse();
+      assertThat(nodes.getFirst().read("later").join().hasReply()).isFalse();
 
       released.complete(true);
 

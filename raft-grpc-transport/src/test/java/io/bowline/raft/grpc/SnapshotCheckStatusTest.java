@@ -59,7 +59,7 @@ class SnapshotCheckStatusTest {
 
     @Override
     public void restore(InputStream json) throws IOException {
-      value = codec.read(json).get(0).longValue();
+      value = codec.read(json).getFirst().longValue();
     }
   }
 

@@ -41,7 +41,7 @@ final class StableLeader {
    */
   static <C, R> List<RaftNode<C, R>> start(
       List<RaftHost> hosts, Function<RaftHost, GroupBuilder<C, R>> group) throws RaftException {
-    RaftHost last = hosts.get(hosts.size() - 1);
+    RaftHost last = hosts.getLast();
     List<RaftHost> others = hosts.subList(0, hosts.size() - 1);
     List<RaftNode<C, R>> nodes = new ArrayList<>();
     for (RaftHost host : others) {

@@ -158,7 +158,7 @@ public final class SimulatedService<C, R> {
     TypedQueryWorkload caller = (targetNode == null ? client() : node(targetNode)).typed;
     List<T> started = new ArrayList<>();
     service.simulation().run(() -> started.add(call.apply(caller)));
-    return started.get(0);
+    return started.getFirst();
   }
 
   /**
@@ -227,7 +227,7 @@ public final class SimulatedService<C, R> {
   // The cast is safe because the client was created with this service's types.
   @SuppressWarnings("unchecked")
   private Endpoint<C, R> client() {
-    SimulatedClient<C, R> machine = (SimulatedClient<C, R>) cluster.cluster().clients().get(0);
+    SimulatedClient<C, R> machine = (SimulatedClient<C, R>) cluster.cluster().clients().getFirst();
     RaftClient<C, R> client = machine.client();
     ProcessLifetime life = machine.life();
     if (client == null || life == null || life.isDead()) {

@@ -67,7 +67,7 @@ class FailureScenariosTest {
 
   @Test
   void restartedFollowerCatchesUp() {
-    NodeId away = cluster.followers().get(0);
+    NodeId away = cluster.followers().getFirst();
     cluster.crash(away);
     for (int day = 1; day <= 100; day++) {
       diary.write("day" + day);
@@ -106,7 +106,7 @@ class FailureScenariosTest {
   void followerRejectsWriteWithLeaderHint() {
     cluster.settle();
     NodeId leader = cluster.leader();
-    NodeId follower = cluster.followers().get(0);
+    NodeId follower = cluster.followers().getFirst();
 
     Outcome<String> refused = diary.at(follower).tryToWrite("rain");
 
@@ -130,7 +130,7 @@ class FailureScenariosTest {
 
   @Test
   void stalledFollowerDiskDoesNotDelayWrites() {
-    NodeId slow = cluster.followers().get(0);
+    NodeId slow = cluster.followers().getFirst();
     cluster.strike(new DiskFault.DiskStall(slow, Duration.ofMinutes(1).toNanos()));
 
     var call = diary.submit("rain");

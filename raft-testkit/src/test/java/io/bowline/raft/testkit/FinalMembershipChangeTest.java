@@ -40,7 +40,7 @@ class FinalMembershipChangeTest {
   private static MembershipOutcome addAfterRefusal(long seed, boolean atOnce) {
     SimulatedCluster cluster = SimulatedCluster.of(3, seed);
     cluster.serve(DiaryStateMachine::new, Codec.utf8(), Codec.utf8()).write("first");
-    NodeId node = cluster.followers().get(0);
+    NodeId node = cluster.followers().getFirst();
     assertThat(cluster.change(new MemberChange.Remove(node))).isInstanceOf(Done.class);
     cluster.letPass(Duration.ofSeconds(1));
     assertThat(cluster.change(new MemberChange.AddLearner(node, cluster.address(node))))

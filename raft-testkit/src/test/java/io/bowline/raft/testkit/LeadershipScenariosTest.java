@@ -157,7 +157,7 @@ class LeadershipScenariosTest {
   @Test
   void singleBrokenLinkCausesNoElection() {
     long term = term();
-    int follower = slot(cluster.followers().get(0));
+    int follower = slot(cluster.followers().getFirst());
 
     network().breakBetween(slot(leader), follower);
     network().block(slot(leader), follower, true);
@@ -185,7 +185,7 @@ class LeadershipScenariosTest {
   @Test
   void flappingFollowerCausesNoElection() {
     long term = term();
-    NodeId follower = cluster.followers().get(0);
+    NodeId follower = cluster.followers().getFirst();
 
     for (int round = 1; round <= 10; round++) {
       // Break the connection, which makes the follower suspect that the leader's process exited.
@@ -207,7 +207,7 @@ class LeadershipScenariosTest {
    */
   @Test
   void transferTargetSkipsPreVoteAndWinsDespiteLiveLeader() {
-    NodeId successor = cluster.followers().get(0);
+    NodeId successor = cluster.followers().getFirst();
     long term = term();
     List<Message> sent = recordMessages();
 
@@ -239,7 +239,7 @@ class LeadershipScenariosTest {
 
   @Test
   void transferToCrashedNodeIsRejectedAndLeaderKeepsServing() {
-    NodeId dead = cluster.followers().get(0);
+    NodeId dead = cluster.followers().getFirst();
     cluster.crash(dead);
     diary.write("without it");
     long term = term();
@@ -263,14 +263,14 @@ class LeadershipScenariosTest {
 
     cluster.letPass(ELECTION_TIMEOUT.multipliedBy(60));
 
-    assertThat(cluster.leader()).isEqualTo(preferred.get(0));
+    assertThat(cluster.leader()).isEqualTo(preferred.getFirst());
     assertThat(term()).isEqualTo(term + 1);
   }
 
   @ParameterizedTest
   @EnumSource(names = {"CRASH_LOOP", "PAUSES", "STALLS"})
   void preferredNodeBecomesLeaderOnlyOnceHealthy(LeadershipFault.Vice vice) {
-    NodeId preferred = cluster.followers().get(0);
+    NodeId preferred = cluster.followers().getFirst();
     long term = term();
     cluster.strike(new LeadershipFault.Prefer(preferred, 5, vice, 5 * ELECTION_TIMEOUT.toNanos()));
 
@@ -320,7 +320,7 @@ class LeadershipScenariosTest {
   /** A slowed replica with lucky timing applies promptly, so the check must allow the transfer. */
   @Test
   void slowLeaderMayGiveWayToAReplicaThatAppliesPromptly() {
-    NodeId prompt = cluster.followers().get(0);
+    NodeId prompt = cluster.followers().getFirst();
     FaultSchedule.parse("0s for 1s EquallySlowReplicas millis=3500")
         .strikes()
         .forEach(strike -> cluster.strike(strike.fault()));

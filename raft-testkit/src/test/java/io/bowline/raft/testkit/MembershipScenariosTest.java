@@ -112,8 +112,8 @@ class MembershipScenariosTest {
     RaftNode<?, ?> node = Objects.requireNonNull(machine(id).node());
     List<CompletableFuture<NodeStatus>> asked = new ArrayList<>();
     cluster.cluster().simulation().run(() -> asked.add(node.status()));
-    cluster.await("report the node's status", asked.get(0)::isDone);
-    return asked.get(0).join();
+    cluster.await("report the node's status", asked.getFirst()::isDone);
+    return asked.getFirst().join();
   }
 
   private void assertReportsRemoval(NodeId id) {
@@ -205,7 +205,7 @@ class MembershipScenariosTest {
   @ValueSource(booleans = {false, true})
   void removedNodeCanRejoinOnlyWithANewDataDirectoryIdentity(boolean restarts) {
     startGroup(3);
-    NodeId removed = cluster.followers().get(0);
+    NodeId removed = cluster.followers().getFirst();
     assertChangeSucceeds(new Remove(removed));
     if (restarts) {
       cluster.restart(removed);
@@ -223,7 +223,7 @@ class MembershipScenariosTest {
   @Test
   void removedNodeReportsRemovalAfterEveryRestart() {
     startGroup(3);
-    NodeId removed = cluster.followers().get(0);
+    NodeId removed = cluster.followers().getFirst();
     assertChangeSucceeds(new Remove(removed));
     Membership without = cluster.membership();
     long term = term();
@@ -242,7 +242,7 @@ class MembershipScenariosTest {
   void nodeCountsTowardsQuorumAfterItsRemovalIsOverwritten() {
     startGroup(3);
     NodeId old = cluster.leader();
-    NodeId target = cluster.followers().get(0);
+    NodeId target = cluster.followers().getFirst();
     cluster.isolate(old);
     RequestedMembershipChange change =
         new RequestedMembershipChange(
@@ -287,7 +287,7 @@ class MembershipScenariosTest {
   @ValueSource(ints = {1, 2, 3})
   void joiningNodeThatCrashesAtAnyStepCanBeReplaced(int step) {
     startGroup(3);
-    NodeId old = cluster.followers().get(0);
+    NodeId old = cluster.followers().getFirst();
     cluster.join(N4);
     OperatorRequest request = cluster.beginChange(replace(old, N4));
     awaitMembershipEntries(step);
@@ -325,7 +325,7 @@ class MembershipScenariosTest {
   void changeCompletesExactlyOnceAfterLeaderCrashAtAnyStep(MembershipChangeKind kind, int step) {
     startGroup(3);
     NodeId leader = cluster.leader();
-    NodeId other = cluster.followers().get(0);
+    NodeId other = cluster.followers().getFirst();
     NodeId node =
         kind == MembershipChangeKind.ADD || kind == MembershipChangeKind.REPLACE ? N4 : other;
     if (kind != MembershipChangeKind.REMOVE) {
@@ -356,7 +356,7 @@ class MembershipScenariosTest {
   void leaderOfTwoVotersCanRestartDuringItsOwnRemovalOrDemotion(int step, boolean stays) {
     startGroup(2);
     NodeId leader = cluster.leader();
-    NodeId other = cluster.followers().get(0);
+    NodeId other = cluster.followers().getFirst();
     OperatorRequest request = cluster.beginChange(stays ? new Demote(leader) : new Remove(leader));
     awaitMembershipEntries(step);
     cluster.isolate(leader);

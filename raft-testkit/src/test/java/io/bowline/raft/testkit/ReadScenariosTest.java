@@ -32,7 +32,7 @@ class ReadScenariosTest {
   private final SimulatedService<String, String> diary =
       cluster.serve(DiaryStateMachine::new, Codec.utf8(), Codec.utf8());
   private final NodeId leader = cluster.leader();
-  private final NodeId follower = cluster.followers().get(0);
+  private final NodeId follower = cluster.followers().getFirst();
 
   private int slot(NodeId node) {
     return cluster.cluster().slot(node);

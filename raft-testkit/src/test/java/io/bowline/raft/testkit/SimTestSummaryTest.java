@@ -93,7 +93,7 @@ class SimTestSummaryTest {
       public void apply(CommittedBatch<Command, Reply> batch) {
         while (batch.next()) {
           Command command = batch.command();
-          var type = TYPES.get(command.is(TYPES.get(0)) ? 0 : 1);
+          var type = TYPES.get(command.is(TYPES.getFirst()) ? 0 : 1);
           batch.reply(command.request(type) == 0 ? type.rejection("zero") : type.reply(1L));
         }
       }

@@ -102,7 +102,7 @@ class SimulatedWatchTest {
     SimulatedService<String, Long> counters = cluster.serve(service(Bug.NONE));
     NodeId leader = cluster.leader();
     var remote = counters.await(CHANGED, "a 0", WAIT);
-    var local = counters.at(cluster.followers().get(0)).await(CHANGED, "a 0", WAIT);
+    var local = counters.at(cluster.followers().getFirst()).await(CHANGED, "a 0", WAIT);
     var other = counters.await(CHANGED, "b 0", WAIT);
     cluster.letPass(SECOND);
 
@@ -121,7 +121,7 @@ class SimulatedWatchTest {
     SimulatedService<String, Long> counters = cluster.serve(service(Bug.NONE));
     cluster.leader();
     for (int seen = 0; seen < 5; seen++) {
-      var watch = counters.at(cluster.followers().get(0)).await(CHANGED, "a " + seen, WAIT);
+      var watch = counters.at(cluster.followers().getFirst()).await(CHANGED, "a " + seen, WAIT);
       cluster.letPass(SECOND.plusMillis(17L * seen));
 
       counters.write("a");
@@ -153,9 +153,9 @@ class SimulatedWatchTest {
       cluster.letPass(SECOND);
     }
     var seen = (Outcome.Committed<Long>) counters.tryToRead(COUNT, "a", ReadMode.linearizable());
-    List<NodeId> members = List.of(cluster.leader(), cluster.followers().get(0));
+    List<NodeId> members = List.of(cluster.leader(), cluster.followers().getFirst());
     cluster.followers().forEach(cluster::crash);
-    cluster.crash(members.get(0));
+    cluster.crash(members.getFirst());
     ReadMode any = new ReadMode.AtLeast(seen.founding(), 0);
 
     // A follower learns of the last commit only after its log has become idle.

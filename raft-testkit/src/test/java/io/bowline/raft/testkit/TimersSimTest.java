@@ -387,7 +387,7 @@ class TimersSimTest {
     cluster.letPass(Duration.ofSeconds(10));
 
     assertThat(started).hasSize(2).isSorted().doesNotHaveDuplicates();
-    assertThat(closed).containsExactly(started.get(0));
+    assertThat(closed).containsExactly(started.getFirst());
   }
 
   @Test

@@ -160,7 +160,7 @@ class TypedQueryModelTest {
     var sum = cluster.serve(checked(Bug.NONE));
     var first = (Outcome.Committed<Long>) sum.tryToWrite(5L);
     cluster.settle();
-    NodeId lagging = cluster.followers().get(0);
+    NodeId lagging = cluster.followers().getFirst();
     cluster.isolate(lagging);
     sum.write(5L);
 

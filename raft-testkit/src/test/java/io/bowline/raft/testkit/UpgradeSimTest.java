@@ -287,7 +287,7 @@ class UpgradeSimTest {
             ServiceUnderTest.of(Doubling::new, COMMANDS, Codec.int64())
                 .applicationLevel(2)
                 .upgradedFrom(versionOne));
-    cluster.upgrade(cluster.followers().get(0));
+    cluster.upgrade(cluster.followers().getFirst());
 
     assertThatThrownBy(
             () -> {

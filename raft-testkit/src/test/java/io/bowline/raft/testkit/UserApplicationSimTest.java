@@ -206,7 +206,7 @@ class UserApplicationSimTest {
         new SimulatedRun(plan, RunObserver.NONE, service(Bank::new).endingWith(ends::add)).run();
 
     assertThat(report.failure()).isNull();
-    RunEnd<Long, Long> end = ends.get(0);
+    RunEnd<Long, Long> end = ends.getFirst();
     assertThat(end.calls()).hasSize((int) report.operations());
     assertThat(end.replicas()).hasSizeBetween(2, 3);
     assertThat(end.answers(0L)).containsOnly(0L);

@@ -144,7 +144,7 @@ final class LeaderCache {
     }
     if (!addresses.contains(hint)) {
       if (hinted.size() == MAX_HINTS) {
-        hinted.remove(0);
+        hinted.removeFirst();
       }
       hinted.add(hint);
       rebuildAddresses();

@@ -109,8 +109,7 @@ final class FaultyGroup implements ClientTransport {
     ClientReply.Done before = answered.get(header.sequence());
     if (before == null) {
       history.add(StandardCharsets.UTF_8.decode(command.command().view()).toString());
-      before =
-          new ClientReply.Done(0, ++index, text("reply to " + history.get(history.size() - 1)));
+      before = new ClientReply.Done(0, ++index, text("reply to " + history.getLast()));
       answered.put(header.sequence(), before);
     }
     return new ClientReply.Done(id, before.index(), before.reply());

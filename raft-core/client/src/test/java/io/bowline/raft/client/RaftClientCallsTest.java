@@ -68,7 +68,7 @@ class RaftClientCallsTest extends RaftClientTestBase {
 
     List<ClientRequest> batch = connection.lastBatch();
     assertThat(batch).hasSize(3);
-    assertThat(batch.get(0)).isInstanceOf(ClientRequest.Query.class);
+    assertThat(batch.getFirst()).isInstanceOf(ClientRequest.Query.class);
     assertThat(batch.subList(1, 3))
         .extracting(request -> ((ClientRequest.Command) request).session())
         .containsExactly(nodes.header(5, 1, 1), nodes.header(5, 2, 1));
@@ -209,7 +209,7 @@ class RaftClientCallsTest extends RaftClientTestBase {
   void clientCanBeClosedInACallback() {
     ScriptedConnection connection = connected();
     outcomes.add(client.submit("1"));
-    CompletableFuture<Void> closes = outcomes.get(0).thenRun(client::close);
+    CompletableFuture<Void> closes = outcomes.getFirst().thenRun(client::close);
     CompletableFuture<Outcome<String>> pending = client.submit("2");
     List<ClientRequest> asked = connection.received();
 

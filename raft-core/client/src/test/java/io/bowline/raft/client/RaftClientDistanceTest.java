@@ -97,7 +97,7 @@ class RaftClientDistanceTest extends RaftClientTestBase {
 
     connection.openSession(7);
     connection.reply(
-        new ClientReply.Founded(connection.received().get(0).id(), new FoundingId(1, 2)));
+        new ClientReply.Founded(connection.received().getFirst().id(), new FoundingId(1, 2)));
     connection.openSession(9);
 
     assertThat(connection.lastCommand().session().session()).isEqualTo(9);
@@ -127,7 +127,7 @@ class RaftClientDistanceTest extends RaftClientTestBase {
   @Test
   void callAfterAnIdlePeriodDoesNotWaitOnAnOldSpareConnection() {
     RaftClient<String, String> far = builder().standby(true).open();
-    ScriptedConnection first = dialAllAddresses(far).get(0);
+    ScriptedConnection first = dialAllAddresses(far).getFirst();
     first.refuse(first.lastRequest(), new Refusal.Invalid("unknown query"));
     time.advance(ATTEMPT.multipliedBy(5));
 

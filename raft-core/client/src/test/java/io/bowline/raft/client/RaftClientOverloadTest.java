@@ -72,7 +72,7 @@ class RaftClientOverloadTest extends RaftClientTestBase {
     assertThat(expiring.timeoutNanos()).isEqualTo(TIMEOUT.toNanos());
 
     time.advance(Duration.ofMillis(80));
-    assertThat(outcomes.get(0)).isDone();
+    assertThat(outcomes.getFirst()).isDone();
     next.done(expiring, 10, "");
 
     assertThat(next.lastBatch()).hasSize(3);
@@ -86,7 +86,7 @@ class RaftClientOverloadTest extends RaftClientTestBase {
 
     List<ClientRequest> sent =
         receivedDuring(() -> {
-          leader.done(waiting.get(0), 9, "");
+          leader.done(waiting.getFirst(), 9, "");
           outcomes.add(client.submit("new"));
         });
     waiting.subList(1, 4).forEach(request -> leader.done(request, 10, ""));
@@ -119,9 +119,9 @@ class RaftClientOverloadTest extends RaftClientTestBase {
         .containsExactly(((ClientRequest.Command) requests.get(2)).session().sequence());
     leader.done(leader.lastCommand(), 9, "");
     time.advance(TIMEOUT.minus(MAX_BACKOFF).minusMillis(1));
-    assertThat(outcomes.get(0)).isNotDone();
+    assertThat(outcomes.getFirst()).isNotDone();
     time.advance(Duration.ofMillis(1));
-    assertThat(refusal(outcomes.get(0))).isInstanceOf(Refusal.TimedOut.class);
+    assertThat(refusal(outcomes.getFirst())).isInstanceOf(Refusal.TimedOut.class);
   }
 
   @Test
@@ -136,7 +136,7 @@ class RaftClientOverloadTest extends RaftClientTestBase {
   @Test
   void commandWithAnUncertainAttemptIsRetriedAfterALongQueue() {
     timeOutOneCall();
-    ClientRequest uncertain = submit(2).get(0);
+    ClientRequest uncertain = submit(2).getFirst();
     leader.reply(new ClientReply.Unknown(uncertain.id(), "stepped down"));
     time.advance(MAX_BACKOFF);
 

@@ -114,7 +114,7 @@ class RaftClientReadModesTest extends RaftClientTestBase {
       readNear(ANY);
     }
 
-    assertThat(wrongGroup.handshakes.get(0).pinned()).isEqualTo(BOOTSTRAP_ID);
+    assertThat(wrongGroup.handshakes.getFirst().pinned()).isEqualTo(BOOTSTRAP_ID);
     assertThat(wrongGroup.received()).isEmpty();
     assertThat(refusal(near.query("x", ANY))).isInstanceOf(Refusal.Overloaded.class);
   }

@@ -70,7 +70,7 @@ class RaftClientRedialTest extends RaftClientTestBase {
   private void stopLeader() {
     stopped.add(leader);
     leader = null;
-    asked.get(asked.size() - 1).disconnect("reset");
+    asked.getLast().disconnect("reset");
   }
 
   private void assertServedWithin(Duration limit, CompletableFuture<Outcome<String>> call) {
@@ -306,7 +306,7 @@ class RaftClientRedialTest extends RaftClientTestBase {
 
     stopped.clear();
     routes.put("a", "a");
-    dials.get(dials.size() - 1).open();
+    dials.getLast().open();
     run(ATTEMPT.multipliedBy(2));
 
     assertThat(asked).isNotEmpty().noneMatch(one -> one.address.equals("a"));

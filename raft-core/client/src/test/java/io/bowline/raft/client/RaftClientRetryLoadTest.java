@@ -86,7 +86,7 @@ class RaftClientRetryLoadTest extends RaftClientTestBase {
 
     for (int i = 0; i < 6; i++) {
       advanceAndAccept(ATTEMPT.dividedBy(2));
-      ClientRequest probe = leader.handshakes.get(leader.handshakes.size() - 1);
+      ClientRequest probe = leader.handshakes.getLast();
       leader.refuse(probe, new Refusal.Overloaded("waiting bytes of all clients", 1, 2));
     }
 

@@ -218,7 +218,7 @@ class RaftClientWatchTest extends RaftClientTestBase {
     time.settle();
 
     assertThat(outcomes).filteredOn(CompletableFuture::isDone).hasSize(1);
-    assertThat(refusal(outcomes.get(outcomes.size() - 1))).isInstanceOf(Refusal.Overloaded.class);
+    assertThat(refusal(outcomes.getLast())).isInstanceOf(Refusal.Overloaded.class);
     assertThat(reads(leader)).isEqualTo(256);
     assertThat(client.submit("x")).isNotDone();
     assertThat(client.stats().inFlight()).isEqualTo(1);

@@ -67,7 +67,7 @@ final class ScriptedNodes implements ClientTransport {
 
   /** The latest connection. */
   ScriptedConnection last() {
-    return connections.get(connections.size() - 1);
+    return connections.getLast();
   }
 
   @Override
@@ -110,7 +110,7 @@ final class ScriptedNodes implements ClientTransport {
         return false;
       }
       FoundingId known = bootstrapId;
-      if (known != null && batch.get(0) instanceof ClientRequest.Greet greet) {
+      if (known != null && batch.getFirst() instanceof ClientRequest.Greet greet) {
         handshakes.add(greet);
         if (answersProbes || !isProbe(greet)) {
           reply(new ClientReply.Founded(greet.id(), known, maxCommandBytes));
@@ -180,7 +180,7 @@ final class ScriptedNodes implements ClientTransport {
 
     ClientRequest lastRequest() {
       List<ClientRequest> all = received();
-      return all.get(all.size() - 1);
+      return all.getLast();
     }
 
     ClientRequest.Command lastCommand() {
@@ -188,7 +188,7 @@ final class ScriptedNodes implements ClientTransport {
     }
 
     List<ClientRequest> lastBatch() {
-      return batches.get(batches.size() - 1);
+      return batches.getLast();
     }
 
     void reply(ClientReply... replies) {

@@ -28,7 +28,7 @@ final class PermittedSubtypeHandler extends DeserializationProblemHandler {
         permittedSubtypes(base.getRawClass())
             .filter(subtype -> id.equals(ids.idFromValueAndType(null, subtype)))
             .toList();
-    return matches.size() == 1 ? context.constructSpecializedType(base, matches.get(0)) : null;
+    return matches.size() == 1 ? context.constructSpecializedType(base, matches.getFirst()) : null;
   }
 
   static boolean isNamed(JsonTypeInfo.Id mechanism) {

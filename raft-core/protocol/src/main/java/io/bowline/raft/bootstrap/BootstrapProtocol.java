@@ -352,7 +352,7 @@ public class BootstrapProtocol {
     if (mine != null && allHaveWritten(mine)) {
       return Founding.complete(mine);
     }
-    Membership record = proposedRecord(initialMembers.members().get(0).id());
+    Membership record = proposedRecord(initialMembers.members().getFirst().id());
     if (record == null || (mine != null && BootstrapRecords.sameReplicas(record, mine))) {
       return null;
     }

@@ -118,7 +118,7 @@ final class LeadershipTransferDriver {
     if (reachable.isEmpty()) {
       return refused(Reason.NOT_REACHED, who + " is unresponsive: check that it is running");
     } else if (reachable.stream().noneMatch(peer -> serving.mayTakeOver(peer.peer()))) {
-      return refused(Reason.NOT_CAUGHT_UP, serving.describe(reachable.get(0).peer()));
+      return refused(Reason.NOT_CAUGHT_UP, serving.describe(reachable.getFirst().peer()));
     } else if (!Quorum.isReached(state.members.effective(), serving::isReachable)) {
       return refused(
           Reason.NOT_REACHED, "no majority has responded recently, so an election would fail");
@@ -350,7 +350,7 @@ final class LeadershipTransferDriver {
     }
     ready.removeIf(peer -> !lease.allowsElectionOf(peer.peer()));
     if (!ready.isEmpty() && state.now() >= retryTimeoutNowAt) {
-      sendTimeoutNow(ready.get(0).peer());
+      sendTimeoutNow(ready.getFirst().peer());
     }
   }
 

@@ -271,7 +271,7 @@ final class MembershipChangeDriver {
     List<ProspectiveMember> unconnected = next.nodesToConnect(isResuming);
     if (!unconnected.isEmpty()) {
       pending.connectTo(unconnected);
-      ProspectiveMember first = unconnected.get(0);
+      ProspectiveMember first = unconnected.getFirst();
       pending.markBlocked(
           new Refused(
               Reason.NOT_REACHED,

@@ -104,7 +104,7 @@ final class MembershipLog {
    */
   void recoverLost(MembershipAt entry) {
     if (isCommittedMembershipLost) {
-      memberships.remove(0);
+      memberships.removeFirst();
       memberships.removeIf(older -> older.id().index() <= entry.id().index());
       memberships.add(0, entry);
       isCommittedMembershipLost = false;
@@ -116,7 +116,7 @@ final class MembershipLog {
   void truncate(long first) {
     while (effectiveIndex() >= first) {
       Invariant.COMMITTED_MEMBERSHIP_STAYS.require(memberships.size() > 1, first, effectiveIndex());
-      memberships.remove(memberships.size() - 1);
+      memberships.removeLast();
     }
     updateDerivedState();
   }
@@ -132,7 +132,7 @@ final class MembershipLog {
 
   /** Returns the newest membership known to be committed. */
   MembershipAt committed() {
-    return memberships.get(0);
+    return memberships.getFirst();
   }
 
   /**
@@ -279,6 +279,6 @@ final class MembershipLog {
   }
 
   private MembershipAt newest() {
-    return memberships.get(memberships.size() - 1);
+    return memberships.getLast();
   }
 }

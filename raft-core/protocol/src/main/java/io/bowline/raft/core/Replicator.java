@@ -376,7 +376,7 @@ final class Replicator {
       peer.probeFrom(common + 1, FollowerProgress.State.PROBE);
       return;
     }
-    TermRun oldest = runs.get(runs.size() - 1);
+    TermRun oldest = runs.getLast();
     long below = state.log.terms().lastWithTermAtMost(oldest.term(), oldest.first() - 1);
     peer.probeFrom(
         below + 1,

@@ -153,7 +153,7 @@ final class TargetMembership {
               + "' has an unfinished replacement: finish it with replace, or undo it with"
               + " removeLearner");
     }
-    return matching.size() == 1 ? matching.get(0) : null;
+    return matching.size() == 1 ? matching.getFirst() : null;
   }
 
   private String unknownMemberMessage(NodeId id) {
@@ -334,7 +334,10 @@ final class TargetMembership {
       return;
     }
     Member old =
-        matching.stream().filter(m -> m.role() == Role.VOTER).findFirst().orElse(matching.get(0));
+        matching.stream()
+            .filter(m -> m.role() == Role.VOTER)
+            .findFirst()
+            .orElse(matching.getFirst());
     Member pendingReplacement =
         matching.stream().filter(m -> !m.equals(old)).findFirst().orElse(null);
     ReplicaInfo connected = connectedReplicas.apply(id);

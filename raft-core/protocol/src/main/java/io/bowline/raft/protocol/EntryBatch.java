@@ -55,12 +55,12 @@ public final class EntryBatch {
   /** Joins batches whose indexes follow one another. */
   public static EntryBatch join(List<EntryBatch> batches) {
     if (batches.size() == 1) {
-      return batches.get(0);
+      return batches.getFirst();
     }
     List<ArrayEntryBatch> all = new ArrayList<>();
     for (EntryBatch batch : batches) {
       for (ArrayEntryBatch slice : batch.slices) {
-        long expected = all.isEmpty() ? slice.firstIndex : all.get(all.size() - 1).endIndex();
+        long expected = all.isEmpty() ? slice.firstIndex : all.getLast().endIndex();
         if (slice.firstIndex != expected) {
           throw new IllegalArgumentException(
               "cannot join batches that are not consecutive: entries from "

@@ -21,7 +21,7 @@ public record LogShape(
     if (runs.isEmpty()) {
       return before;
     }
-    TermRun newest = runs.get(runs.size() - 1);
+    TermRun newest = runs.getLast();
     return new EntryId(newest.last(), newest.term());
   }
 }

@@ -258,7 +258,7 @@ class BootstrapProtocolTest extends BootstrapTestBase {
 
     capture(protocol.onWriteDurable());
 
-    assertThat(effects.get(0)).isEqualTo(new BootstrapEffect.Completed(RECORD));
+    assertThat(effects.getFirst()).isEqualTo(new BootstrapEffect.Completed(RECORD));
     assertThat(protocol.allowsMessagesWith(complete(3, RECORD))).isTrue();
     assertThat(protocol.allowsMessagesWith(written(3, RECORD))).isFalse();
     assertThatThrownBy(() -> protocol.onWriteDurable()).isInstanceOf(IllegalStateException.class);

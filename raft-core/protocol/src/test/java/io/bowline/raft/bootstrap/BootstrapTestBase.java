@@ -81,7 +81,7 @@ abstract class BootstrapTestBase {
 
   Founding requestedWrite() {
     assertThat(effects).hasSize(1).first().isInstanceOf(BootstrapEffect.Write.class);
-    return ((BootstrapEffect.Write) effects.get(0)).next();
+    return ((BootstrapEffect.Write) effects.getFirst()).next();
   }
 
   <A extends BootstrapEffect> A onlyEffect(Class<A> kind) {

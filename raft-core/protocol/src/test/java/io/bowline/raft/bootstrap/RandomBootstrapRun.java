@@ -117,7 +117,7 @@ final class RandomBootstrapRun {
         return;
       }
       if (!inFlight.isEmpty()) {
-        deliver(inFlight.remove(0));
+        deliver(inFlight.removeFirst());
       }
     }
     throw new AssertionError("the handshakes did not terminate");

@@ -42,7 +42,7 @@ class EntryTimestampsProperties {
       EntryTimestamps runs, List<Long> times, int commitIndex, Random random) {
     int first = times.size();
     for (int more = random.nextInt(3); more >= 0; more--) {
-      times.add(times.get(times.size() - 1) + random.nextInt(2));
+      times.add(times.getLast() + random.nextInt(2));
     }
     List<EntryBatch> entries = new ArrayList<>();
     for (int index = Math.max(1, first - random.nextInt(3)); index < times.size(); index++) {

@@ -72,7 +72,7 @@ class ExternalMembershipCasesTest {
         return "removed all voters";
       }
       List<Membership> steps = MembershipSteps.of(before, changes, this::connectedReplica);
-      Membership after = steps.get(steps.size() - 1);
+      Membership after = steps.getLast();
       List<Peer> changed = new ArrayList<>(voters(before));
       changed.removeAll(voters(after));
       List<Peer> added = new ArrayList<>(voters(after));

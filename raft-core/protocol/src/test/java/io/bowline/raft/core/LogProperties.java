@@ -46,7 +46,7 @@ class LogProperties {
 
   private static void apply(Change change, LogMetadata log, List<Long> terms) {
     int kept = (int) (terms.size() * change.keep());
-    long term = (terms.isEmpty() ? 1 : terms.get(terms.size() - 1)) + change.laterTerm();
+    long term = (terms.isEmpty() ? 1 : terms.getLast()) + change.laterTerm();
     terms.subList(kept, terms.size()).clear();
     log.truncate(log.terms().before().index() + kept + 1);
     log.append(term, change.count(), 0, 0);
@@ -69,7 +69,7 @@ class LogProperties {
     List<Long> terms = build(changes, log);
 
     long last = (long) before + terms.size();
-    assertThat(log.last()).isEqualTo(new EntryId(last, terms.get(terms.size() - 1)));
+    assertThat(log.last()).isEqualTo(new EntryId(last, terms.getLast()));
     for (int i = 1; i <= terms.size(); i++) {
       assertThat(log.termAt(before + i)).isEqualTo(terms.get(i - 1));
     }

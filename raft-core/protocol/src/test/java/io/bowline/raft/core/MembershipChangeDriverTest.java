@@ -52,13 +52,13 @@ class MembershipChangeDriverTest {
   private String assertRefused(Reason reason) {
     List<MembershipOutcome> answers = answers();
     assertThat(answers).extracting("reason").containsExactly(reason);
-    return ((Refused) answers.get(0)).message();
+    return ((Refused) answers.getFirst()).message();
   }
 
   private Membership assertAppended() {
     List<Effect.AppendOwn> appended = takeEffects(Effect.AppendOwn.class);
     assertThat(appended).hasSize(1);
-    return Objects.requireNonNull(appended.get(0).membership());
+    return Objects.requireNonNull(appended.getFirst().membership());
   }
 
   private void assertStillWaiting() {

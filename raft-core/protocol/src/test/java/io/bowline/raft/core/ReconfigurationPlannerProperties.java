@@ -106,7 +106,7 @@ class ReconfigurationPlannerProperties {
           assertValidStep(steps.get(i - 1), steps.get(i), i);
           assertOnlyTargetsChanged(now, steps.get(i), changes);
         }
-        now = steps.get(steps.size() - 1);
+        now = steps.getLast();
         assertThat(now.isJoint()).isFalse();
       }
     }

@@ -77,7 +77,7 @@ class ReconfigurationPlannerTest {
   /** Applies the changes and returns each resulting membership entry as text. */
   private List<String> change(MemberChange... changes) {
     List<Membership> steps = MembershipSteps.of(members, List.of(changes), connected::get);
-    members = steps.get(steps.size() - 1);
+    members = steps.getLast();
     return steps.stream()
         .skip(1)
         .map(step ->

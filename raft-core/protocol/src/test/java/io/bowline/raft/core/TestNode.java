@@ -136,7 +136,7 @@ final class TestNode {
       return LogShape.EMPTY;
     }
     EntryId before = compactedIndex == 0 ? EntryId.ZERO : entry(compactedIndex).last();
-    long lastTime = log.get(log.size() - 1).lastTime();
+    long lastTime = log.getLast().lastTime();
     if (compactedIndex == log.size()) {
       return new LogShape(before, List.of(), List.of(), lastTime);
     }
@@ -171,7 +171,7 @@ final class TestNode {
       return;
     }
     while (durableLog.size() >= write.first()) {
-      durableLog.remove(durableLog.size() - 1);
+      durableLog.removeLast();
     }
     durableLog.addAll(write.entries());
   }
@@ -194,7 +194,7 @@ final class TestNode {
   /** Appends to memory and queues the write. */
   List<EntryBatch> append(long write, long first, List<EntryBatch> entries) {
     while (log.size() >= first) {
-      log.remove(log.size() - 1);
+      log.removeLast();
     }
     log.addAll(entries);
     writes.add(new Write(write, null, first, entries));

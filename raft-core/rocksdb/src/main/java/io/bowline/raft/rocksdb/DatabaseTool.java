@@ -70,7 +70,7 @@ final class DatabaseTool {
       messages.println(USAGE);
       return 2;
     }
-    Path source = Path.of(words.get(0));
+    Path source = Path.of(words.getFirst());
     try (Writer out = new BufferedWriter(new OutputStreamWriter(json, StandardCharsets.UTF_8))) {
       TablePrinter printer = new TablePrinter(out, messages, table, hexOnly);
       if (Files.isRegularFile(source)) {

@@ -216,7 +216,7 @@ final class TableChecker {
       } else if (first.isEmpty()) {
         return;
       } else {
-        TableId id = TableId.ofKey(first.get(0).getKey());
+        TableId id = TableId.ofKey(first.getFirst().getKey());
         if (!id.isBuiltIn() && isInUse(id)) {
           found.add(id);
         }

@@ -196,7 +196,7 @@ public final class TimerTable<K> {
       dequeue(tx, timer.getKey());
       tx.delete(slots, timer.getValue());
     }
-    advanceHead(tx, due.isEmpty() ? head.get() : due.get(due.size() - 1).getKey());
+    advanceHead(tx, due.isEmpty() ? head.get() : due.getLast().getKey());
     return due.stream().map(Map.Entry::getValue).toList();
   }
 

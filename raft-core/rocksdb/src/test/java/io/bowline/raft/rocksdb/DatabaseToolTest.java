@@ -135,7 +135,7 @@ class DatabaseToolTest {
   void emptyOrPartlyRestoredDatabaseIsRefused() throws Exception {
     RocksStateMachine.open(root.resolve("empty"), ADDER).close();
     try (var state = RocksStateMachine.open(database, ADDER)) {
-      StateRecord position = state.stored().get(0);
+      StateRecord position = state.stored().getFirst();
       byte[] incomplete = position.value().clone();
       incomplete[1] = 1;
       state.store(List.of(StateRecord.put(position.key(), incomplete)));

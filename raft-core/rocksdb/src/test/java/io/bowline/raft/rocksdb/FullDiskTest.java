@@ -95,7 +95,7 @@ class FullDiskTest {
 
       assertThat(state.isOutOfDiskSpace()).isTrue();
       assertThat(keys(state)).containsExactly(2L, 3L);
-      assertThat(state.stored().get(0).value()).containsExactly(2);
+      assertThat(state.stored().getFirst().value()).containsExactly(2);
       assertThatThrownBy(() -> state.beginSync().call())
           .cause()
           .isInstanceOfSatisfying(StorageException.class, e -> assertThat(e.retryable()).isTrue());

@@ -80,7 +80,7 @@ class RocksStateMachineTest {
 
     try (var state = Scripts.open(directory)) {
       assertThat(names(state)).containsExactly("kept");
-      assertThat(state.stored().get(0).value()).containsExactly(1);
+      assertThat(state.stored().getFirst().value()).containsExactly(1);
     }
   }
 

@@ -110,7 +110,9 @@ final class Scripts {
   /** Returns the index of the last batch of {@link #applyAt} that the database has, or 0. */
   static long storedIndex(RocksStateMachine<?, ?> state) {
     List<StateRecord> records = state.stored();
-    return records.isEmpty() ? 0 : Codec.int64().decode(ByteBuffer.wrap(records.get(0).value()));
+    return records.isEmpty()
+        ? 0
+        : Codec.int64().decode(ByteBuffer.wrap(records.getFirst().value()));
   }
 
   /** Applies one batch of typed commands, collects its signals, and returns its replies. */

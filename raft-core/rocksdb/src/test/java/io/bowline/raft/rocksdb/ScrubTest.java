@@ -70,7 +70,7 @@ class ScrubTest {
     var source = RocksStateMachine.inMemory(Scripts.APPLICATION);
     Scripts.apply(source, this::putAll);
     state.restore(new ByteArrayInputStream(Scripts.snapshot(source)));
-    table = files(".*\\.sst").get(0);
+    table = files(".*\\.sst").getFirst();
   }
 
   @AfterEach
@@ -219,7 +219,7 @@ class ScrubTest {
   @ValueSource(strings = {"CURRENT", "MANIFEST-.*"})
   void findsAFlipInTheFilesThatOnlyAStartReads(String pattern) throws Exception {
     create(new FileDisk());
-    File file = files(pattern).get(0);
+    File file = files(pattern).getFirst();
 
     for (long at = 0; at < file.length(); at += 1 + at / 32) {
       assertFindsFlip(file, at);
@@ -235,7 +235,7 @@ class ScrubTest {
     var source = RocksStateMachine.inMemory(Scripts.APPLICATION);
     Scripts.apply(source, tx -> tx.put(names, "x".repeat(200_000), new byte[0]));
     state.restore(new ByteArrayInputStream(Scripts.snapshot(source)));
-    File manifest = files("MANIFEST-.*").get(0);
+    File manifest = files("MANIFEST-.*").getFirst();
     assertThat(manifest.length()).isGreaterThan(400_000);
 
     assertFindsFlip(manifest, manifest.length() - 1);
@@ -398,7 +398,7 @@ class ScrubTest {
     if (heals) {
       state.replaceDamagedDatabase();
       state.restore(new ByteArrayInputStream(snapshot));
-      table = files(".*\\.sst").get(0);
+      table = files(".*\\.sst").getFirst();
     } else {
       scrub();
     }

@@ -132,7 +132,7 @@ class TableFileCountTest {
   @Test
   void corruptSmallFileStopsNeitherSyncsNorOtherCompactions() throws Exception {
     accumulateSmallFiles();
-    Path damaged = tableFiles().get(0).toPath();
+    Path damaged = tableFiles().getFirst().toPath();
     byte[] bytes = Files.readAllBytes(damaged);
     assertThat(new String(bytes, ISO_8859_1)).contains("bowline.tables");
     bytes[100] ^= 1;

@@ -125,7 +125,7 @@ class UnreadableValueTest {
         RocksService.of(NULLS).command(STORE, UnreadableValueTest::replace).open(directory)) {
       var sameBatch = Scripts.applyTyped(machine, 0, List.of(command, command), List.of()).get(1);
       machine.beginSync().call();
-      var laterBatch = Scripts.applyTyped(machine, 0, List.of(command), List.of()).get(0);
+      var laterBatch = Scripts.applyTyped(machine, 0, List.of(command), List.of()).getFirst();
 
       assertThat(laterBatch.rejection()).isPresent();
       assertThat(sameBatch).isEqualTo(laterBatch);
@@ -144,7 +144,7 @@ class UnreadableValueTest {
                   return tx.get(NULLS, 0L).orElse("absent");
                 });
     try (var machine = service.open(directory)) {
-      var reply = Scripts.applyTyped(machine, 0, List.of(STORE.command("a")), List.of()).get(0);
+      var reply = Scripts.applyTyped(machine, 0, List.of(STORE.command("a")), List.of()).getFirst();
 
       assertThat(reply.value(STORE)).isEqualTo("absent");
     }

@@ -204,7 +204,7 @@ public record StoragePrecheck(
     if (recoveries.isEmpty()) {
       return made + ", " + state;
     }
-    Identity.Recovered last = recoveries.get(recoveries.size() - 1);
+    Identity.Recovered last = recoveries.getLast();
     return made
         + ", "
         + state

@@ -135,7 +135,7 @@ public final class MembershipPoll {
   public synchronized void addPeer(NodeId peer, String address) {
     List<String> known = addresses.getOrDefault(peer, List.of());
     if (!peer.equals(self) && !known.contains(address) && addresses.size() < MAX_PEERS) {
-      addresses.put(peer, known.isEmpty() ? List.of(address) : List.of(known.get(0), address));
+      addresses.put(peer, known.isEmpty() ? List.of(address) : List.of(known.getFirst(), address));
     }
   }
 
@@ -213,7 +213,7 @@ public final class MembershipPoll {
       }
     }
     if (known.size() == MAX_HISTORIES_PER_GROUP) {
-      known.remove(0);
+      known.removeFirst();
     }
     History history = new History(report);
     known.add(history);

@@ -128,7 +128,7 @@ public final class ReplacementService {
       long timeoutNanos,
       Consumer<HostReplacement> progress) {
     MembershipPoll poll =
-        newPoll(known != null && known.size() == 1 ? known.get(0).group() : null, false);
+        newPoll(known != null && known.size() == 1 ? known.getFirst().group() : null, false);
     peers.forEach(poll::addPeer);
     ReplicaReplacer replacer =
         new ReplicaReplacer(

@@ -202,7 +202,7 @@ public final class ReplicatedState {
       throws StorageException {
     GroupSettings settings = stored.membership().membership().settings();
     List<MembershipAt> logged = storage.log().memberships();
-    MembershipAt newest = logged.isEmpty() ? stored.membership() : logged.get(logged.size() - 1);
+    MembershipAt newest = logged.isEmpty() ? stored.membership() : logged.getLast();
     if (levels.isTooOld(settings) && isVoter(newest.membership(), storage)) {
       throw new StorageException(
           levels.describeTooOld(settings, "the state stored at index " + stored.last().index())

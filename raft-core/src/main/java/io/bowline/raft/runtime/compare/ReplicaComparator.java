@@ -275,7 +275,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     List<Window> unsent =
         windows().stream().filter(window -> window.firstIndex() >= unsentIndex).toList();
     if (!unsent.isEmpty()) {
-      unsentIndex = unsent.get(unsent.size() - 1).firstIndex();
+      unsentIndex = unsent.getLast().firstIndex();
     }
     if (votes.status() != Status.TRUSTED || storedIndex != outvotedIndex) {
       startTimer(); // a report may be lost, a member may restart, and the store may fail
@@ -391,7 +391,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
   }
 
   private @Nullable Difference findDifference(Peer peer, HashReport report, List<Hash> differing) {
-    Hash first = differing.isEmpty() ? null : differing.get(0);
+    Hash first = differing.isEmpty() ? null : differing.getFirst();
     boolean isOutvoted = report.standing().status() == Status.OUTVOTED;
     if (first instanceof Window window) {
       boolean isDivergence = isOutvoted || report.applicationLevel() == applicationLevel;

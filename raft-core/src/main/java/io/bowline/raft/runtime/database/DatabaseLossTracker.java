@@ -63,7 +63,7 @@ final class DatabaseLossTracker {
     }
     // The database is synced before each of its snapshots (durability.md rule F8). But the newest
     // full one may come from a leader or a backup, and still await its restore.
-    int unproven = files.keptFull().contains(kept.get(0)) ? 1 : 0;
+    int unproven = files.keptFull().contains(kept.getFirst()) ? 1 : 0;
     if (kept.stream().skip(unproven).anyMatch(snapshot -> snapshot.index() > index)) {
       onLost(index);
     }

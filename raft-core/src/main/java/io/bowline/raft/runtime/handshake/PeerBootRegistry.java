@@ -142,7 +142,7 @@ final class PeerBootRegistry {
   private void onFailure(String file, StorageException failure, Runnable retry) {
     if (failure.retryable()) {
       if (retries.size() == RaftStorage.MAX_REMEMBERED_PEERS) {
-        retries.remove(0); // peers keep redialling, and the oldest links have closed
+        retries.removeFirst(); // peers keep redialling, and the oldest links have closed
       }
       retries.add(retry);
     }

@@ -388,7 +388,8 @@ public final class SnapshotTransfer {
     // The pinned log grows with the time that a transfer takes, and so with the state. A fixed
     // limit would therefore allow a large state no pinned log at all.
     List<EntryId> full = files.keptFull();
-    long limit = Math.max(maxPinnedLogBytes, full.isEmpty() ? 0 : 2 * files.bytesOf(full.get(0)));
+    long limit =
+        Math.max(maxPinnedLogBytes, full.isEmpty() ? 0 : 2 * files.bytesOf(full.getFirst()));
     long retained = files.retainedFrom();
     long needed = files.neededFrom();
     while (open != null

@@ -208,7 +208,7 @@ final class FairShareLimiter {
       return null;
     }
     int count = requests.size();
-    if (requests.get(0) instanceof Proposal) {
+    if (requests.getFirst() instanceof Proposal) {
       if (usage.proposals > 1
           && exceedsShare(usage.proposals, load.proposals(), config.maxPendingProposals())) {
         return fairShareRefusal(

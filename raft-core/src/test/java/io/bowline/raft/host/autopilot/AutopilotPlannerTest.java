@@ -245,7 +245,7 @@ class AutopilotPlannerTest {
         deciders.stream()
             .noneMatch(
                 id -> id.equals(outdated) || cluster.host(id).condition() == Condition.SILENT);
-    MemberChange first = step.changes().get(0);
+    MemberChange first = step.changes().getFirst();
     if (step.action() == Action.VOTERS) {
       Cluster next =
           new Cluster(cluster.isRoot, cluster.target.size(), List.copyOf(cluster.hosts.values()));

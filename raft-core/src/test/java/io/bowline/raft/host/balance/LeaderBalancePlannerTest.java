@@ -29,7 +29,7 @@ class LeaderBalancePlannerTest {
     List<NodeId> ids = voters.stream().map(number -> NodeId.of("n" + number)).toList();
     hosts.addAll(ids);
     GroupId group = GroupId.of("g" + groups.size());
-    groups.put(group, new LeaderReport(group, ids.get(0), 1, load, ids.subList(1, ids.size())));
+    groups.put(group, new LeaderReport(group, ids.getFirst(), 1, load, ids.subList(1, ids.size())));
   }
 
   private int balance() {

@@ -98,7 +98,7 @@ class ReplicaComparatorTest {
   }
 
   private List<Long> lastReportedWindows() {
-    return sent.get(sent.size() - 1).windows().stream().map(HashReport.Window::firstIndex).toList();
+    return sent.getLast().windows().stream().map(HashReport.Window::firstIndex).toList();
   }
 
   @Test
@@ -162,7 +162,7 @@ class ReplicaComparatorTest {
                 report(
                     7,
                     null,
-                    hashes.windows().get(0),
+                    hashes.windows().getFirst(),
                     new HashReport.Window(1, 2, 0),
                     new HashReport.Window(2, 3, 0))))
         .isEmpty();
@@ -205,7 +205,7 @@ class ReplicaComparatorTest {
             receive(new HashReport(BOOTSTRAP, new Incarnation(9, 9), 7, 1, null, wrong, TRUSTED)))
         .isEmpty();
     members = INITIAL.naming(NODE, new Incarnation(9, 9)).naming(OTHER.id(), OTHER.incarnation());
-    assertThat(receive(report(7, null, wrong.get(0)))).isEmpty();
+    assertThat(receive(report(7, null, wrong.getFirst()))).isEmpty();
   }
 
   @Test
@@ -243,8 +243,8 @@ class ReplicaComparatorTest {
     assertThat(comparator.differences()).isEmpty();
     environment.advance(2 * SECOND);
 
-    HashReport last = sent.get(sent.size() - 1);
-    assertThat(last.stateId()).isNotEqualTo(sent.get(0).stateId());
+    HashReport last = sent.getLast();
+    assertThat(last.stateId()).isNotEqualTo(sent.getFirst().stateId());
     assertThat(last.state()).isNull();
     hashes.onRestored();
     assertThat(environment.timers()).isZero();

@@ -137,7 +137,7 @@ class ActorTest {
     refuses[0] = false;
     refused.wake();
 
-    taken.get(0).run();
+    taken.getFirst().run();
     assertThat(refused.taken).containsExactly("a");
   }
 

@@ -215,7 +215,7 @@ class StageExecutorTest {
 
   @Test
   void threadStartFailureWakesParkedWorker() {
-    Thread sleeper = parkWorkerWithTaskQueued(this::blockUntilReleased, () -> {}).get(0);
+    Thread sleeper = parkWorkerWithTaskQueued(this::blockUntilReleased, () -> {}).getFirst();
     threadsLeft.drainPermits();
 
     assertThat(submitProbe().join()).isSameAs(sleeper);

@@ -97,7 +97,7 @@ class HandshakeProtocolTest {
     }
 
     HandshakeMessage last() {
-      return sent.get(sent.size() - 1);
+      return sent.getLast();
     }
   }
 

@@ -126,7 +126,7 @@ class NodeObserverTest {
       if (!warningsOf(() -> observer.onHealthChanged(problem)).isEmpty()) {
         warned.add(problem);
       }
-      if (events.get(events.size() - 1).equals("DISK not serving: " + problem.description())) {
+      if (events.getLast().equals("DISK not serving: " + problem.description())) {
         ofDisk.add(problem);
       }
       assertThat(observer.notServingReason()).isEqualTo(problem.description());

@@ -47,7 +47,7 @@ class SnapshotProgressTest {
           (_, _) -> {});
 
   private void tenSecondsPass() {
-    timers.remove(0).run();
+    timers.removeFirst().run();
   }
 
   @Test
@@ -88,7 +88,7 @@ class SnapshotProgressTest {
   void timerOfAnEarlierOperationDoesNotMarkANewOneAsStalled() {
     progress.begin(Kind.TAKING, null, 7, 0).end();
     progress.begin(Kind.SENDING, PEER, 7, 100);
-    timers.remove(0).run();
+    timers.removeFirst().run();
     assertThat(progress.inProgress()).hasSize(1);
 
     tenSecondsPass();

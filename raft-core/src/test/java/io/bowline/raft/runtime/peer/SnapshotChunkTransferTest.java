@@ -92,7 +92,7 @@ class SnapshotChunkTransferTest {
     leader.transfer.send(request(index, offset));
     leader.environment.advance(100 * MILLI);
     return Objects.requireNonNull(
-        ((ReplicationIoResult.ChunkRead) leader.results.remove(0)).chunk());
+        ((ReplicationIoResult.ChunkRead) leader.results.removeFirst()).chunk());
   }
 
   /** Transfers one chunk and returns the offset of the next. */
@@ -100,7 +100,7 @@ class SnapshotChunkTransferTest {
     follower.transfer.store(FROM, readChunk(index, offset));
     follower.environment.run();
     return ((Input.SnapshotStored)
-            ((ReplicationIoResult.CoreInput) follower.results.remove(0)).input())
+            ((ReplicationIoResult.CoreInput) follower.results.removeFirst()).input())
         .offset();
   }
 
@@ -279,7 +279,7 @@ class SnapshotChunkTransferTest {
     List.of(leader, follower).forEach(end -> end.environment.rejecting.add(Stage.BACKGROUND));
     leader.transfer.send(request(5, 0));
     follower.transfer.store(FROM, first);
-    assertThat(leader.results.remove(0))
+    assertThat(leader.results.removeFirst())
         .isEqualTo(new ReplicationIoResult.ChunkRead(request(5, 0), null));
 
     List.of(leader, follower).forEach(end -> end.environment.rejecting.clear());

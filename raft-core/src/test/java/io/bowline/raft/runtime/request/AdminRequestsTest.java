@@ -110,7 +110,7 @@ class AdminRequestsTest {
     environment.run();
 
     assertThat(environment.timers()).isZero();
-    assertThat(outcomes.remove(0)).isInstanceOf(MembershipOutcome.Unknown.class);
+    assertThat(outcomes.removeFirst()).isInstanceOf(MembershipOutcome.Unknown.class);
     assertRefused(Reason.NOT_SERVED);
     submitChange(requests, ADD);
     assertRefused(Reason.NOT_SERVED);

@@ -33,7 +33,7 @@ public class AdmissionControlTest {
     PendingRequestBudget host = new PendingRequestBudget(40L * requestBytes);
     List<AdmissionControl> groups =
         Stream.generate(() -> new AdmissionControl(CONFIG, host, now::get)).limit(10).toList();
-    AdmissionControl healthy = groups.get(0);
+    AdmissionControl healthy = groups.getFirst();
     List<AdmissionControl> stalled = groups.subList(1, 10);
 
     stalled.forEach(group -> fill(group, 44));

@@ -39,7 +39,7 @@ class ReplicaRepairerTest {
   @Test
   void repairReplacesItsSnapshotAfterThatIsFoundCorrupt() {
     repairUpTo(2);
-    snapshots.damaged(snapshots.kept().get(0));
+    snapshots.damaged(snapshots.kept().getFirst());
 
     repairUpTo(2);
 

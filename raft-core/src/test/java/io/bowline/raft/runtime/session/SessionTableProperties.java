@@ -249,7 +249,7 @@ class SessionTableProperties {
     void settings(GroupSettings changed) {
       settings = changed;
       while (sessions.size() > settings.maxSessions()) {
-        sessions.remove(0);
+        sessions.removeFirst();
       }
       evictLargestExcept(null);
     }
@@ -257,10 +257,10 @@ class SessionTableProperties {
     boolean open(long index, long time) {
       expire(time);
       if (sessions.size() == settings.maxSessions()) {
-        if (time - sessions.get(0).lastUsed < MINUTE) {
+        if (time - sessions.getFirst().lastUsed < MINUTE) {
           return false;
         }
-        sessions.remove(0);
+        sessions.removeFirst();
       }
       sessions.add(new Session(index, time));
       everOpened.add(index);

@@ -177,7 +177,7 @@ class SnapshotCreatorTest {
     long size = ((Taken) node.snapshot()).bytes();
 
     assertThat(seen).singleElement().matches(work -> work.doneBytes() == work.totalBytes());
-    assertThat(seen.get(0).doneBytes()).isBetween(2_000_000L, size);
+    assertThat(seen.getFirst().doneBytes()).isBetween(2_000_000L, size);
   }
 
   @Test
@@ -187,11 +187,11 @@ class SnapshotCreatorTest {
     node.snapshot();
     SnapshotFiles files = Objects.requireNonNull(node.setup.storage().snapshots());
 
-    files.damaged(files.kept().get(0));
+    files.damaged(files.kept().getFirst());
     assertThat(node.runtime.snapshots().newest()).extracting("index").isEqualTo(1L);
     assertThat(node.metrics.values).containsEntry("bowline.snapshot.index", 1L);
 
-    files.damaged(files.kept().get(0));
+    files.damaged(files.kept().getFirst());
     assertThat(node.runtime.snapshots().newest()).isNull();
     assertThat(node.metrics.values).containsEntry("bowline.snapshot.index", 0L);
   }

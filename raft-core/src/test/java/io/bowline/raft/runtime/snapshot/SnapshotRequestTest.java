@@ -90,7 +90,7 @@ class SnapshotRequestTest {
     restarted.runtime.snapshot(outcomes::add);
     environment.run();
     assertNotTaken(Reason.STATE_LOST);
-    assertThat(restarted.snapshot()).isEqualTo(outcomes.get(0));
+    assertThat(restarted.snapshot()).isEqualTo(outcomes.getFirst());
   }
 
   @Test

@@ -203,7 +203,7 @@ final class LockFile implements Closeable {
     boolean exited = fields[0].equals("Z") || fields[0].equals("X");
     return exited
         ? Optional.empty()
-        : Optional.of(Files.readAllLines(BOOT_ID).get(0) + "+" + fields[START_TIME_FIELD]);
+        : Optional.of(Files.readAllLines(BOOT_ID).getFirst() + "+" + fields[START_TIME_FIELD]);
   }
 
   private static String read(FileChannel channel) throws IOException {

@@ -328,7 +328,7 @@ public record Identity(
 
     /** Returns the counter and nonce that identify the replica's latest start. */
     public BootId current() {
-      return new BootId(counter, nonces.get(nonces.size() - 1));
+      return new BootId(counter, nonces.getLast());
     }
 
     /**

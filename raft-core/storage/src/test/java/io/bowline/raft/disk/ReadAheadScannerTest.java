@@ -61,7 +61,7 @@ class ReadAheadScannerTest {
           .scan(
               write(contents),
               (_, open) -> {
-                byte[] expected = left.remove(0);
+                byte[] expected = left.removeFirst();
                 int reads = random.nextInt(12);
                 int at = 0;
                 for (int i = 0; i < reads; i++) {

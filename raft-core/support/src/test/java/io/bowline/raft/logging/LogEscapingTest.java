@@ -40,7 +40,7 @@ class LogEscapingTest {
 
     GuardedLogger.wrap(logback.getLogger("test")).info("halted", "reason", RAW);
 
-    assertThat(appender.list.get(0).getKeyValuePairs())
+    assertThat(appender.list.getFirst().getKeyValuePairs())
         .extracting(pair -> pair.value)
         .containsExactly(ESCAPED);
   }

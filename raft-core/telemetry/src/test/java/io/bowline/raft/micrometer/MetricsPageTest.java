@@ -73,7 +73,7 @@ class MetricsPageTest {
         .isNotEmpty()
         .allSatisfy(range ->
             assertThat(Duration.parse("PT" + range))
-                .isGreaterThanOrEqualTo(intervals.get(0).multipliedBy(2)));
+                .isGreaterThanOrEqualTo(intervals.getFirst().multipliedBy(2)));
   }
 
   @Test

@@ -126,7 +126,7 @@ final class AdminFixture implements AutoCloseable {
           Survey.Seen best =
               requireNonNull(
                       Survey.only(admin, nodes.addresses(), group, TIMEOUT).groups().get(group))
-                  .get(0);
+                  .getFirst();
           admin.ask(
               best.address(),
               AdminRequest.newBuilder().setGroup(group).setTransfer("n1").build(),
@@ -167,7 +167,7 @@ final class AdminFixture implements AutoCloseable {
   int unusedPort() {
     int port;
     do {
-      port = Ports.free(1).get(0);
+      port = Ports.free(1).getFirst();
     } while (!usedPorts.add(port));
     return port;
   }

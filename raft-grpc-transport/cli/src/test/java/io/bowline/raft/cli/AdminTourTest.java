@@ -177,7 +177,7 @@ class AdminTourTest {
     Files.write(directory.resolve("cut.backup"), Arrays.copyOf(bytes, bytes.length - 1));
     bytes[bytes.length / 2] ^= 1;
     Files.write(directory.resolve("flipped.backup"), bytes);
-    String address = "127.0.0.1:" + Ports.free(1).get(0);
+    String address = "127.0.0.1:" + Ports.free(1).getFirst();
     Path data = directory.resolve("copy/n1/orders");
     String as = " --cluster copy --group orders --node n1 --address " + address;
     for (String bad : List.of("cut", "flipped")) {

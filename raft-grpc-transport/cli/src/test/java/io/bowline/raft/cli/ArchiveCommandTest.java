@@ -155,11 +155,11 @@ class ArchiveCommandTest {
     assertThat(run("archive verify " + archive(), 0)).contains("(gap)", "all files are intact");
     assertThat(run("archive list " + archive() + " --group users", 1)).contains("users has no");
     String check = "archive list " + archive() + " --max-age 1m";
-    String acknowledgement = " --since " + folders(ROOT).get(0).ranges().get(1).from();
+    String acknowledgement = " --since " + folders(ROOT).getFirst().ranges().get(1).from();
     assertThat(run(check, 3)).contains(acknowledgement);
     run(check + acknowledgement, 0);
 
-    Path backup = folders(ROOT).get(0).backups().get(0).file();
+    Path backup = folders(ROOT).getFirst().backups().getFirst().file();
     byte[] bytes = Files.readAllBytes(backup);
     bytes[bytes.length / 2] ^= 1;
     Files.write(backup, bytes);
@@ -176,7 +176,7 @@ class ArchiveCommandTest {
     isDiskFull = true;
     write(ROOT, "while the disk is full");
     awaitProgress("No space left");
-    long stoppedAt = folders(ROOT).get(0).lastDate().getEpochSecond();
+    long stoppedAt = folders(ROOT).getFirst().lastDate().getEpochSecond();
     await()
         .atMost(TIMEOUT)
         .during(Duration.ofSeconds(2))
@@ -250,7 +250,7 @@ class ArchiveCommandTest {
 
     awaitProgress("another history");
     assertThat(run("archive list " + archive() + " --max-age 1h", 1)).contains("another history");
-    Files.move(folders(ROOT).get(0).folder(), directory.resolve("aside"));
+    Files.move(folders(ROOT).getFirst().folder(), directory.resolve("aside"));
     awaitArchived(ROOT, 1);
     run("archive verify " + archive() + " --max-age 1m", 0);
   }
@@ -272,7 +272,7 @@ class ArchiveCommandTest {
     long index = write(ROOT, "released");
     run(request + " --within 90", 0);
 
-    assertThat(folders(ROOT).get(0).backups())
+    assertThat(folders(ROOT).getFirst().backups())
         .last()
         .matches(backup -> backup.last().index() >= index);
   }
@@ -289,13 +289,13 @@ class ArchiveCommandTest {
 
     assertThat(admin.create(ORDERS).get().problems()).isEmpty();
     awaitArchived(ORDERS, 1);
-    assertThat(admin.destroy(ORDERS, folders(ORDERS).get(0).bootstrapId()).get().problems())
+    assertThat(admin.destroy(ORDERS, folders(ORDERS).getFirst().bootstrapId()).get().problems())
         .isEmpty();
 
     awaitProgress("orders: the group is destroyed");
     assertThat(run("archive verify " + archive() + " --max-age 1m", 0))
         .contains("orders is destroyed");
-    assertThat(folders(ORDERS).get(0).backups()).isNotEmpty();
+    assertThat(folders(ORDERS).getFirst().backups()).isNotEmpty();
   }
 
   @Test
@@ -317,7 +317,7 @@ class ArchiveCommandTest {
     await()
         .atMost(TIMEOUT)
         .during(Duration.ofSeconds(2))
-        .until(() -> !folders(ORDERS).get(0).isDestroyed());
+        .until(() -> !folders(ORDERS).getFirst().isDestroyed());
   }
 
   @Test
@@ -337,7 +337,7 @@ class ArchiveCommandTest {
     node.close();
     // The request for the closed group names another group's bootstrap ID.
     for (GroupId group : List.of(closed, ORDERS)) {
-      admin.destroy(group, folders(ORDERS).get(0).bootstrapId(), List.of(host.node())).get();
+      admin.destroy(group, folders(ORDERS).getFirst().bootstrapId(), List.of(host.node())).get();
     }
 
     awaitProgress("orders: the group is destroyed"); // a survey handles the groups in order
@@ -522,7 +522,7 @@ class ArchiveCommandTest {
         .ignoreExceptions()
         .untilAsserted(() -> {
           List<Archive> folders = folders(group);
-          assertThat(folders.get(folders.size() - 1).ranges())
+          assertThat(folders.getLast().ranges())
               .as("%s", progress)
               .hasSize(rangeCount)
               .last()

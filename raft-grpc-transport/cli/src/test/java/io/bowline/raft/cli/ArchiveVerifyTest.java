@@ -49,7 +49,7 @@ class ArchiveVerifyTest {
   private Archive writeFolderWithoutItsLastSegment() throws IOException {
     archiveOnce(1, now.minusSeconds(300));
     archiveOnce(1, now.minusSeconds(200));
-    Archive folder = Archive.find(new FileDisk(), archive).get(0);
+    Archive folder = Archive.find(new FileDisk(), archive).getFirst();
     Files.delete(folder.folder().resolve("0000000002.open"));
     return folder;
   }

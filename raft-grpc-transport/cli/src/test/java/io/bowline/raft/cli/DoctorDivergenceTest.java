@@ -186,7 +186,8 @@ class DoctorDivergenceTest {
 
   private CommandOutput run(String... words) {
     return CommandOutput.of(
-        Stream.concat(Stream.of(words), Stream.of("--plaintext", "--nodes", hosts.get(0).address()))
+        Stream.concat(
+                Stream.of(words), Stream.of("--plaintext", "--nodes", hosts.getFirst().address()))
             .toArray(String[]::new));
   }
 
@@ -308,8 +309,8 @@ class DoctorDivergenceTest {
           state.isNoticed = true;
           transport.serveAdmin(empty);
         };
-    states.get(0).onHash =
-        () -> states.get(0).onHash = () -> transport.serveAdmin(hosts.get(follower));
+    states.getFirst().onHash =
+        () -> states.getFirst().onHash = () -> transport.serveAdmin(hosts.get(follower));
 
     assertThat(run("admin", "raise-application-level", "2").out())
         .contains("refused TABLE_MISMATCH");
@@ -371,7 +372,7 @@ class DoctorDivergenceTest {
     CommandOutput raised = run("admin", "raise-application-level", "2");
 
     assertThat(raised.exit()).as(raised.out()).isZero();
-    await().atMost(PATIENCE).until(() -> nodes.get(0).applicationLevel() == 2);
+    await().atMost(PATIENCE).until(() -> nodes.getFirst().applicationLevel() == 2);
   }
 
   private void resumeNotComparable(int member) throws RaftException {

@@ -174,7 +174,7 @@ class FailedOpenRetryTest {
   @Test
   void applicationsFailedOpenKeepsTheErrorAndTheRetries() {
     assertThatThrownBy(() -> resume(FAILS)).hasMessageContaining("no licence");
-    assertThat(host.inventory().closed().get(0).lastError()).isPresent();
+    assertThat(host.inventory().closed().getFirst().lastError()).isPresent();
 
     placedFactory = WORKS;
 
@@ -190,7 +190,7 @@ class FailedOpenRetryTest {
           return WORKS.open(path);
         };
     assertThat(retryStarted).succeedsWithin(TIMEOUT);
-    FoundingId id = host.inventory().closed().get(0).bootstrapId().orElseThrow();
+    FoundingId id = host.inventory().closed().getFirst().bootstrapId().orElseThrow();
 
     var outcome = GroupAdmin.of(host, TIMEOUT).destroy(ORDERS, id, List.of(host.node())).get();
 

@@ -382,7 +382,7 @@ class RestoreArchiveTest {
     assertThat(restore(archive, "orders", "--sessions=70").exit()).isZero();
 
     try (LogInspector.Log log = new LogInspector(data).read()) {
-      assertThat(log.read(16, 1 << 10).memberships().get(0).membership().settings())
+      assertThat(log.read(16, 1 << 10).memberships().getFirst().membership().settings())
           .isEqualTo(new GroupSettings(7_000_000_000L, 70, 60, 1 << 20, 500_000_000, 1, 1));
     }
   }
@@ -396,8 +396,8 @@ class RestoreArchiveTest {
 
   @Test
   void dryRunCountsTheEntriesAsRowsButRefusesOnlyIfTheLogDoesNotFit() throws IOException {
-    Archive folder = Archive.find(new FileDisk(), archive).get(0);
-    RestoreSpace space = new RestoreSpace(folder, folder.backups().get(0), 15);
+    Archive folder = Archive.find(new FileDisk(), archive).getFirst();
+    RestoreSpace space = new RestoreSpace(folder, folder.backups().getFirst(), 15);
     long entries = Files.size(file(".open"));
     long withoutRows = 2 * Files.size(file(".backup")) + entries + (64 << 20);
 
@@ -460,7 +460,7 @@ class RestoreArchiveTest {
       backUp(restarted, MEMBERS, new EntryId(15, 3));
     }
     assertThat(restore(archive, "orders", "--dry-run").err()).doesNotContain("warning");
-    Path newest = Archive.find(new FileDisk(), archive).get(0).backups().get(1).file();
+    Path newest = Archive.find(new FileDisk(), archive).getFirst().backups().get(1).file();
     if (isLost) {
       Files.delete(newest);
     } else {

@@ -182,7 +182,7 @@ class TroubleshootingDrillTest {
   @Test
   void membersDoNotFollowTheList() {
     bootstrap();
-    String withAbsentHost = list + ",n3=127.0.0.1:" + Ports.free(1).get(0);
+    String withAbsentHost = list + ",n3=127.0.0.1:" + Ports.free(1).getFirst();
     hosts.forEach(host -> host.list = withAbsentHost);
     awaitSymptom("autopilot_pending", Alert.AUTOPILOT_BLOCKED);
     hosts.forEach(host -> host.list = list);
@@ -194,7 +194,7 @@ class TroubleshootingDrillTest {
   void membershipChangeFails() {
     bootstrap();
     CommandOutput refused =
-        run("admin add-learner n3 127.0.0.1:" + Ports.free(1).get(0) + " --within 5s");
+        run("admin add-learner n3 127.0.0.1:" + Ports.free(1).getFirst() + " --within 5s");
     assertThat(refused.exit()).as("%s", refused).isEqualTo(1);
     assertThat(refused.out() + refused.err()).contains("NOT_REACHED");
     awaitClear();
@@ -315,7 +315,7 @@ class TroubleshootingDrillTest {
   }
 
   private DrillHost leader() {
-    return hosts.stream().filter(host -> host.node.isLeader()).findFirst().orElse(hosts.get(0));
+    return hosts.stream().filter(host -> host.node.isLeader()).findFirst().orElse(hosts.getFirst());
   }
 
   private void moveDataAside(DrillHost host, String name) throws IOException {

@@ -70,7 +70,7 @@ class BenchCommandsTest {
           new CommandLine(new BenchMain())
               .parseArgs(run.arguments.split(" ", -1))
               .asCommandLineList();
-      commands.add(parsed.get(parsed.size() - 1).getCommandName());
+      commands.add(parsed.getLast().getCommandName());
     }
 
     assertThat(commands).containsAll(new CommandLine(new BenchMain()).getSubcommands().keySet());

@@ -53,7 +53,7 @@ class StoreServiceTest {
         nodes.get(2).clientBuilder().timeout(Duration.ofMinutes(1)).open()) {
       assertEquals("", client.submitAndWait("city=Oslo").orElseThrow());
       String page = registry.scrape();
-      hosts.get(0).close();
+      hosts.getFirst().close();
       assertEquals("Oslo", client.submitAndWait("city=Bergen").orElseThrow());
       assertEquals("Bergen", client.queryAndWait("city").orElseThrow());
 

@@ -64,7 +64,7 @@ class DeclaredServiceTest {
               directory = node.directory();
               return version.describe(node);
             });
-    id = cluster.nodes().get(0);
+    id = cluster.nodes().getFirst();
     assertThat(ban()).isEqualTo("x");
   }
 

@@ -112,7 +112,7 @@ class InstallTest {
   void projectOfThePlainRaftPagePassesItsTest(@TempDir Path project) throws Exception {
     TutorialPage page = TutorialPage.read(PlainRaftPageTest.PAGE);
     assertThat(page.blocks("xml")).hasSize(1);
-    Files.writeString(project.resolve("pom.xml"), page.blocks("xml").get(0));
+    Files.writeString(project.resolve("pom.xml"), page.blocks("xml").getFirst());
     for (int i = 0; i < PlainRaftPageTest.FILES.size(); i++) {
       Path file = project.resolve(PlainRaftPageTest.FILES.get(i));
       Files.createDirectories(file.getParent());

@@ -79,7 +79,7 @@ class KubernetesManifestsTest {
   }
 
   private static CommandLine.ParseResult command(Job job) {
-    List<String> words = job.getSpec().getTemplate().getSpec().getContainers().get(0).getArgs();
+    List<String> words = job.getSpec().getTemplate().getSpec().getContainers().getFirst().getArgs();
     return HarnessMain.commandLine().parseArgs(words.toArray(String[]::new)).subcommand();
   }
 
@@ -95,7 +95,7 @@ class KubernetesManifestsTest {
   @Test
   void mergeJobReadsTheDirectoryWhereSimulationPodsWriteSummaries() throws IOException {
     Job campaign = (Job) read(text("../harness/kubernetes/campaign.yaml")).get(1);
-    Job merge = (Job) read(text("../harness/kubernetes/merge.yaml")).get(0);
+    Job merge = (Job) read(text("../harness/kubernetes/merge.yaml")).getFirst();
 
     Path written = command(campaign).matchedOptionValue("--summary", Path.of(""));
     assertThat(command(merge).subcommand().matchedPositionalValue(0, Path.of("none")))
@@ -109,7 +109,7 @@ class KubernetesManifestsTest {
     List<Object> all = read(text(VISITS));
     Service peers = (Service) all.get(1);
     StatefulSet members = (StatefulSet) all.get(4);
-    Container container = pod(VISITS).getContainers().get(0);
+    Container container = pod(VISITS).getContainers().getFirst();
 
     assertThat(peers.getMetadata().getName()).isEqualTo(members.getSpec().getServiceName());
     assertThat(peers.getSpec().getPublishNotReadyAddresses()).isTrue();
@@ -154,15 +154,15 @@ class KubernetesManifestsTest {
     List<Object> all = read(text(VISITS));
     var archiver = ((Deployment) all.get(7)).getSpec();
     PodSpec pod = archiver.getTemplate().getSpec();
-    Container container = pod.getContainers().get(0);
-    Path volume = Path.of(container.getVolumeMounts().get(0).getMountPath());
+    Container container = pod.getContainers().getFirst();
+    Path volume = Path.of(container.getVolumeMounts().getFirst().getMountPath());
     CommandLine.ParseResult run = subcommand(container.getCommand());
     String[] script =
         container.getReadinessProbe().getExec().getCommand().get(2).split(" \\|\\| ", 2);
     CommandLine.ParseResult probe = subcommand(List.of(script[0].split(" ", -1)));
 
     assertThat(archiver.getStrategy().getType()).isEqualTo("Recreate");
-    assertThat(pod.getVolumes().get(0).getPersistentVolumeClaim().getClaimName())
+    assertThat(pod.getVolumes().getFirst().getPersistentVolumeClaim().getClaimName())
         .isEqualTo(((PersistentVolumeClaim) all.get(6)).getMetadata().getName());
     assertThat(run.commandSpec().qualifiedName()).endsWith("admin archive");
     assertThat(List.of(run, probe))
@@ -190,7 +190,7 @@ class KubernetesManifestsTest {
 
   private static Container deployedContainer(int document) throws IOException {
     Deployment deployment = (Deployment) read(text(VISITS)).get(document);
-    return deployment.getSpec().getTemplate().getSpec().getContainers().get(0);
+    return deployment.getSpec().getTemplate().getSpec().getContainers().getFirst();
   }
 
   @Test
@@ -199,7 +199,7 @@ class KubernetesManifestsTest {
     List<String> lastStage =
         dockerfile.substring(dockerfile.lastIndexOf("\nFROM ") + 1).lines().toList();
 
-    assertThat(dockerfile).contains(lastStage.get(0) + " AS build\n");
+    assertThat(dockerfile).contains(lastStage.getFirst() + " AS build\n");
     assertThat(lastStage.subList(1, lastStage.size()))
         .containsExactly("COPY --from=build /srv /srv", "USER 10001");
   }
@@ -213,8 +213,8 @@ class KubernetesManifestsTest {
     PodSpec member = pod(VISITS);
 
     assertThat(mover.getSecurityContext()).isEqualTo(member.getSecurityContext());
-    assertThat(mover.getContainers().get(0).getSecurityContext())
-        .isEqualTo(member.getContainers().get(0).getSecurityContext());
+    assertThat(mover.getContainers().getFirst().getSecurityContext())
+        .isEqualTo(member.getContainers().getFirst().getSecurityContext());
   }
 
   @Test
@@ -270,7 +270,7 @@ class KubernetesManifestsTest {
         List.of(
             VISITS, "../harness/kubernetes/campaign.yaml", "../harness/kubernetes/merge.yaml")) {
       PodSpec pod = pod(file);
-      Container container = pod.getContainers().get(0);
+      Container container = pod.getContainers().getFirst();
 
       assertThat(container.getImagePullPolicy()).isEqualTo("IfNotPresent");
       assertThat(text(Path.of(file).resolveSibling("Dockerfile").toString()))
@@ -294,7 +294,7 @@ class KubernetesManifestsTest {
       specs.put(spec.path("secretName").asText(), spec.toString());
     }
 
-    assertThat(pod(VISITS).getVolumes().get(0).getProjected().getSources())
+    assertThat(pod(VISITS).getVolumes().getFirst().getProjected().getSources())
         .map(source -> source.getSecret().getName())
         .hasSize(5)
         .allSatisfy(secret ->
@@ -310,7 +310,7 @@ class KubernetesManifestsTest {
         read(text(file)).stream()
             .filter(one -> one instanceof Job || one instanceof StatefulSet)
             .toList();
-    Object last = resources.get(resources.size() - 1);
+    Object last = resources.getLast();
     return last instanceof Job job
         ? job.getSpec().getTemplate().getSpec()
         : ((StatefulSet) last).getSpec().getTemplate().getSpec();
@@ -320,7 +320,7 @@ class KubernetesManifestsTest {
   void membersShortenTheDnsCacheThroughASecurityPropertiesFile() throws IOException {
     List<Object> all = read(text(VISITS));
     var container =
-        ((StatefulSet) all.get(4)).getSpec().getTemplate().getSpec().getContainers().get(0);
+        ((StatefulSet) all.get(4)).getSpec().getTemplate().getSpec().getContainers().getFirst();
 
     assertThat(container.getCommand())
         .contains("-Djava.security.properties=/mnt/config/dns.properties");

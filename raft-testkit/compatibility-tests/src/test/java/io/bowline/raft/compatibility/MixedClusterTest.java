@@ -212,7 +212,9 @@ class MixedClusterTest {
         await("hashes at one index; logs are in " + directory)
             .atMost(TIMEOUT)
             .until(() -> hashStates(leader), MixedClusterTest::areAtOneIndex);
-    assertThat(hashes).as("state hashes of nodes %s", nodes.keySet()).containsOnly(hashes.get(0));
+    assertThat(hashes)
+        .as("state hashes of nodes %s", nodes.keySet())
+        .containsOnly(hashes.getFirst());
     nodes.values().forEach(node -> assertThat(ask(node, "diverged")).isEqualTo("{}"));
   }
 

@@ -123,7 +123,7 @@ class MixedPlacementTest {
   }
 
   private void incrementTo(long expected, String group) {
-    assertThat(number(holders(group).get(0), "add " + group + " writes")).isEqualTo(expected);
+    assertThat(number(holders(group).getFirst(), "add " + group + " writes")).isEqualTo(expected);
     awaitCount(group, "writes", expected);
   }
 

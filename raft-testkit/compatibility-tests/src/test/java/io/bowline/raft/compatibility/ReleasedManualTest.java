@@ -157,7 +157,7 @@ class ReleasedManualTest {
     List<String> known =
         find("\\[(--[a-z-]+)", List.of(PROJECT_ROOT.resolve(MANIFESTS + "/rollout.sh")));
     flagsOf(commandLine()).forEach(known::add);
-    List<Path> counter = filesIn(PROJECT_ROOT.resolve(EXAMPLES.get(0)), "StartOptions.java");
+    List<Path> counter = filesIn(PROJECT_ROOT.resolve(EXAMPLES.getFirst()), "StartOptions.java");
     known.addAll(find("names = \"(--[a-z-]+)", counter));
 
     assertThat(named).isNotEmpty().filteredOn(flag -> !known.contains(flag)).isEmpty();

@@ -40,7 +40,7 @@ record TutorialPage(String text) {
   }
 
   private static String freePort() {
-    return Ports.free(1).get(0).toString();
+    return Ports.free(1).getFirst().toString();
   }
 
   List<String> blocks(String language) {

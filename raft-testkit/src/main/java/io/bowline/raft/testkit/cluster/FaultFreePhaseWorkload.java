@@ -191,8 +191,8 @@ final class FaultFreePhaseWorkload<C, R> {
             Kind.WRITE_IN_SESSION,
             Caller.NODE,
             value -> forgetOnFailure(in, sequence, in.propose(sequence, value)),
-            () -> retry(in, sequence, first.get(0))));
-    RecordedCall<C> call = first.get(0);
+            () -> retry(in, sequence, first.getFirst())));
+    RecordedCall<C> call = first.getFirst();
     if (call != null && call.isQuery()) {
       in.forget(sequence);
     }

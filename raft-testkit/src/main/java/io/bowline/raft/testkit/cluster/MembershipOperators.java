@@ -141,7 +141,7 @@ public final class MembershipOperators {
             || cluster.hosts().autopilot()
             || (suspended && !cluster.isHealed())
         ? null
-        : history.get(history.size() - 1);
+        : history.getLast();
   }
 
   /**

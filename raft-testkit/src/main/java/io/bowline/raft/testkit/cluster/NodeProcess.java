@@ -63,12 +63,12 @@ public final class NodeProcess {
    * started.
    */
   @Nullable RaftNode<?, ?> node() {
-    return groups.isEmpty() ? null : groups.get(0).node();
+    return groups.isEmpty() ? null : groups.getFirst().node();
   }
 
   /** Returns the index of the last command applied in the main group. */
   long lastApplied() {
-    return groups.isEmpty() ? 0 : groups.get(0).lastApplied();
+    return groups.isEmpty() ? 0 : groups.getFirst().lastApplied();
   }
 
   /**
@@ -85,7 +85,7 @@ public final class NodeProcess {
 
   /** Returns the last membership reported to the main group's listener. */
   public @Nullable Membership notifiedMembership() {
-    return groups.isEmpty() ? null : groups.get(0).notifiedMembership();
+    return groups.isEmpty() ? null : groups.getFirst().notifiedMembership();
   }
 
   /** Returns the process's executors, timers and clock, or null before it has started. */
@@ -96,7 +96,7 @@ public final class NodeProcess {
   /** Starts the extra calls that exercise the node's API while no faults are injected. */
   public void startFaultFreeCalls() {
     if (!groups.isEmpty()) {
-      groups.get(0).startFaultFreeCalls();
+      groups.getFirst().startFaultFreeCalls();
     }
   }
 
@@ -106,19 +106,19 @@ public final class NodeProcess {
    */
   void triggerCompaction() {
     if (!groups.isEmpty()) {
-      groups.get(0).triggerCompaction();
+      groups.getFirst().triggerCompaction();
     }
   }
 
   void read(ReadMode mode) {
     if (!groups.isEmpty()) {
-      groups.get(0).read(mode);
+      groups.getFirst().read(mode);
     }
   }
 
   void write(int count, int paddingBytes) {
     if (!groups.isEmpty()) {
-      groups.get(0).write(count, paddingBytes);
+      groups.getFirst().write(count, paddingBytes);
     }
   }
 

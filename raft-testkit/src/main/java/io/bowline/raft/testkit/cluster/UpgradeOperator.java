@@ -97,7 +97,7 @@ public final class UpgradeOperator {
       if (isMixing) {
         switchRandomNode();
       } else if (!outdatedNodes().isEmpty()) {
-        deploy(outdatedNodes().get(0), false);
+        deploy(outdatedNodes().getFirst(), false);
       } else if (simulation.now() >= runNanos / 100 * 75
           && (request == null || request.isEnded())) {
         request = cluster.operators().submit(List.of(nextChange()), Duration.ofSeconds(2));

@@ -118,7 +118,7 @@ final class CounterexampleMinimizer<S, I, O> {
   }
 
   private List<Operation<I, O>> others() {
-    long end = kept.get(kept.size() - 1).returned();
+    long end = kept.getLast().returned();
     return operations.stream()
         .filter(op -> !containsInstance(kept, op))
         .filter(op -> op.invoked() <= end && !model.isRead(op.input()))

@@ -45,7 +45,7 @@ final class AddressBook {
     Map<NodeId, String> first = new TreeMap<>();
     groups
         .getOrDefault(group, Map.of())
-        .forEach((peer, candidates) -> first.put(peer, candidates.get(0)));
+        .forEach((peer, candidates) -> first.put(peer, candidates.getFirst()));
     return first;
   }
 }

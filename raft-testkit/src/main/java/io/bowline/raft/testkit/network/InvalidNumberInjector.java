@@ -89,7 +89,9 @@ public final class InvalidNumberInjector {
 
   private static int countInFirst(Object list) {
     List<?> many = (List<?>) list;
-    return !many.isEmpty() && many.get(0) instanceof Record first ? countNumericFields(first) : 0;
+    return !many.isEmpty() && many.getFirst() instanceof Record first
+        ? countNumericFields(first)
+        : 0;
   }
 
   private static boolean isNumber(Class<?> type) {
@@ -138,7 +140,7 @@ public final class InvalidNumberInjector {
     }
     if (own instanceof List<?> many) {
       List<Object> changed = new ArrayList<>(many);
-      changed.set(0, withField(many.get(0), at, invalid));
+      changed.set(0, withField(many.getFirst(), at, invalid));
       return List.copyOf(changed);
     }
     return withField(own, at, invalid);

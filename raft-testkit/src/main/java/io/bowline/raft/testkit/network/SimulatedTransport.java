@@ -180,7 +180,7 @@ final class SimulatedTransport implements Transport {
   private @Nullable Integer slotOf(GroupId group, Peer replica) {
     List<String> addresses = peers.addressesOf(replica.id());
     Integer slot =
-        network.slotOf(addresses.isEmpty() ? Names.address(replica.id()) : addresses.get(0));
+        network.slotOf(addresses.isEmpty() ? Names.address(replica.id()) : addresses.getFirst());
     return slot == null || network.observers().isGone(group, slot, replica) ? null : slot;
   }
 

@@ -255,7 +255,7 @@ final class CommandReplayer<C, R> {
     for (Throwable next = thrown; next != null && !chain.contains(next); next = next.getCause()) {
       chain.add(next);
     }
-    Throwable root = chain.get(chain.size() - 1);
+    Throwable root = chain.getLast();
     List<StackTraceElement> origin =
         Arrays.stream(root.getStackTrace())
             .takeWhile(frame -> !frame.getClassName().startsWith(CommandReplayer.class.getName()))

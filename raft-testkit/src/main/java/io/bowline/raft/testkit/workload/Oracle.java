@@ -45,7 +45,7 @@ public final class Oracle<S, C, R> {
    */
   public boolean applied(long index, Request<C> command, R reply) {
     List<Version<S>> versions = keys.computeIfAbsent(model.key(command), _ -> new ArrayList<>());
-    S before = versions.isEmpty() ? model.initial() : versions.get(versions.size() - 1).state();
+    S before = versions.isEmpty() ? model.initial() : versions.getLast().state();
     S after = model.step(before, command, reply);
     if (after == null) {
       rejected = reply;

@@ -66,7 +66,7 @@ class UserCodeFaultTest {
     for (Fault fault : faults) {
       assertThat(FaultTextCodec.parse(FaultTextCodec.format(fault))).isEqualTo(fault);
     }
-    assertThat(FaultTextCodec.format(faults.get(0)))
+    assertThat(FaultTextCodec.format(faults.getFirst()))
         .isEqualTo("ForeignThrows node=n1 seam=ENCODE_COMMAND what=RUNTIME_EXCEPTION times=2");
     assertThatThrownBy(
             () -> FaultTextCodec.parse("ForeignThrows node=n1 seam=HOUSE what=ERROR times=2"))

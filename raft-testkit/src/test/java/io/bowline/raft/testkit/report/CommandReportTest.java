@@ -379,7 +379,7 @@ class CommandReportTest {
       }
     }
 
-    assertThat(head(counter(FailsSoonerOutsideANode::new)).get(0))
+    assertThat(head(counter(FailsSoonerOutsideANode::new)).getFirst())
         .startsWith("MODEL broken at step");
   }
 

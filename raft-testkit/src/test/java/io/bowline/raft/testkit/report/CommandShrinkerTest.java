@@ -114,7 +114,7 @@ class CommandShrinkerTest {
   @Test
   void keepsAnIndexAndAPauseThatTheFailureNeeds() {
     List<Entry> simple =
-        simplify("ab", list -> list.entries().get(0).index() == 10 && pause(list) == PAUSE);
+        simplify("ab", list -> list.entries().getFirst().index() == 10 && pause(list) == PAUSE);
 
     assertThat(simple).extracting(Entry::index).containsExactly(10L, 11L);
     assertThat(simple).extracting(Entry::timeNanos).containsExactly(0L, PAUSE);

@@ -61,7 +61,7 @@ class ParserFuzzTest {
     assertThat(jazzer.exitValue()).as("exit code; see %s", log).isZero();
     List<String> summary = lines.stream().filter(line -> line.startsWith("Done ")).toList();
     assertThat(summary).as("summary in %s", log).hasSize(1);
-    System.out.println(family + ": " + summary.get(0));
+    System.out.println(family + ": " + summary.getFirst());
   }
 
   private static Process start(ParserFamily family, Path corpus, Path results, Path log)

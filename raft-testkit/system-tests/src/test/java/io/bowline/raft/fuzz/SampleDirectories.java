@@ -119,7 +119,7 @@ final class SampleDirectories {
         }
       }
     }
-    Path folder = Archive.find(disk, ROOT.resolve("archive")).get(0).folder();
+    Path folder = Archive.find(disk, ROOT.resolve("archive")).getFirst().folder();
     for (String name : disk.list(folder)) {
       Path file = folder.resolve(name);
       files.put(ROOT.relativize(file).toString(), WholeFile.read(disk, file, 1 << 20));
@@ -146,7 +146,7 @@ final class SampleDirectories {
     Disk disk = diskWith("synced");
     SnapshotFiles snapshots = new SnapshotFiles(disk, ROOT.resolve("synced/snapshots"), 0);
     snapshots.publishMetadata(snapshots.newest(), true);
-    Path file = snapshots.path(snapshots.kept().get(0));
+    Path file = snapshots.path(snapshots.kept().getFirst());
     files.put("synced/snapshots/" + file.getFileName(), WholeFile.read(disk, file, 1 << 20));
   }
 
@@ -207,7 +207,7 @@ final class SampleDirectories {
   /** Lists, verifies and restores an archive, and then lets an archiver repair and continue it. */
   private static void readArchive(Disk disk, Path path) throws Exception {
     List<Archive> found = Archive.find(disk, path);
-    Archive archive = found.get(0);
+    Archive archive = found.getFirst();
     allowIoException(() -> new ArchiveVerifier(archive).verify(_ -> {}));
     for (long millis = 0; millis <= 5_000; millis += 1_000) {
       Instant time = Instant.ofEpochMilli(millis);

@@ -172,7 +172,9 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
     long begin = System.nanoTime();
     Outcome<List<Count>> outcome = call.orTimeout(30, TimeUnit.SECONDS).join();
     long value =
-        outcome instanceof Outcome.Committed<List<Count>> done ? done.reply().get(0).value() : -1;
+        outcome instanceof Outcome.Committed<List<Count>> done
+            ? done.reply().getFirst().value()
+            : -1;
     return " took=%d value=%d outcome=%s"
         .formatted(millisSince(begin), value, outcome.toString().replace(' ', '_'));
   }
@@ -208,7 +210,7 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
     RaftNode<Command, List<Count>> self = node;
     if (self != null
         && self.isLeader()
-        && counters.query(new Command(CRASH_TRIGGER, 0)).get(0).value() > 0
+        && counters.query(new Command(CRASH_TRIGGER, 0)).getFirst().value() > 0
         && !Files.exists(crashMarker)) {
       Files.createFile(crashMarker);
       Runtime.getRuntime().halt(137); // crash after applying, before the reply is sent

@@ -155,7 +155,7 @@ class CorruptDatabaseTest {
   }
 
   private File coldFile(int node) {
-    return settledTableFiles(node, 12 * DOCUMENT_BYTES).get(0);
+    return settledTableFiles(node, 12 * DOCUMENT_BYTES).getFirst();
   }
 
   private static void flipBit(File file, long offset) throws IOException {
@@ -202,7 +202,7 @@ class CorruptDatabaseTest {
         records.add(file);
       }
     }
-    flipBit(records.get(records.size() - 1), 10);
+    flipBit(records.getLast(), 10);
 
     awaitHealed(follower, before);
     visit();

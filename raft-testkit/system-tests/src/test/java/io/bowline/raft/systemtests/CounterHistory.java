@@ -46,7 +46,7 @@ final class CounterHistory {
 
     void complete(Outcome<List<Count>> outcome) {
       if (outcome instanceof Outcome.Committed<List<Count>> done) {
-        returned(done.reply().get(0).value());
+        returned(done.reply().getFirst().value());
       } else if (outcome instanceof Outcome.NotCommitted) {
         call.hadNoEffect();
       }

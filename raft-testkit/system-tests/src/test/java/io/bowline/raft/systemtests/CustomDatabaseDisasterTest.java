@@ -41,7 +41,7 @@ import org.junit.jupiter.api.parallel.Isolated;
 @Isolated
 @Tag("slow")
 class CustomDatabaseDisasterTest {
-  private final String address = "127.0.0.1:" + Ports.free(1).get(0);
+  private final String address = "127.0.0.1:" + Ports.free(1).getFirst();
 
   @TempDir Path temp;
 

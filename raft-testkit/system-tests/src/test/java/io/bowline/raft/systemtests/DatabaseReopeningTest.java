@@ -214,7 +214,7 @@ class DatabaseReopeningTest {
 
   private List<Replica> followers() {
     replicas.forEach(Replica::awaitServing);
-    NodeId leader = replicas.get(0).node.status().join().leader();
+    NodeId leader = replicas.getFirst().node.status().join().leader();
     return replicas.stream().filter(replica -> !replica.id.equals(leader)).toList();
   }
 
@@ -271,7 +271,7 @@ class DatabaseReopeningTest {
       throws Exception {
     usesHostDirectory = inHostDirectory;
     start(3, true);
-    Replica replica = followers().get(0);
+    Replica replica = followers().getFirst();
 
     for (var damage : List.of(Map.entry("MANIFEST", 5), Map.entry(".sst", 3))) {
       corrupt(replica, damage.getKey(), damage.getValue());

@@ -58,7 +58,7 @@ class FdatasyncCountTest {
   private static long fdatasyncs(Path count) throws IOException {
     for (String line : Files.readAllLines(count)) {
       List<String> columns = List.of(line.trim().split(" +", -1));
-      if (columns.get(columns.size() - 1).equals("fdatasync")) {
+      if (columns.getLast().equals("fdatasync")) {
         return Long.parseLong(columns.get(3));
       }
     }

@@ -23,7 +23,7 @@ final class FsyncRecords {
   }
 
   private void add(List<String> line) {
-    long nanos = Long.parseLong(line.get(0));
+    long nanos = Long.parseLong(line.getFirst());
     for (String run : line.subList(1, line.size())) {
       int colon = run.indexOf(':');
       int dash = run.indexOf('-', colon);

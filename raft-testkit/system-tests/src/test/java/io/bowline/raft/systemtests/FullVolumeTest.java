@@ -131,7 +131,7 @@ class FullVolumeTest {
         || cluster.nodes().stream().filter(id -> isFull(cluster, id)).count() < 2) {
       assertNoneHalted(cluster);
     }
-    for (long key : List.of(acknowledged.get(0), acknowledged.get(acknowledged.size() - 1))) {
+    for (long key : List.of(acknowledged.getFirst(), acknowledged.getLast())) {
       assertThat(cluster.client().readAndWait(LENGTH, key).orElseThrow()).isEqualTo(BLOB_BYTES);
     }
 

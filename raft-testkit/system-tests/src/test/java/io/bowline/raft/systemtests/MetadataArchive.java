@@ -133,9 +133,9 @@ final class MetadataArchive implements AutoCloseable {
       monitor.count("checkpoints in a gap");
       return;
     }
-    long term = folders(group).get(0).read(next, next).next().entries().termAt(next);
+    long term = folders(group).getFirst().read(next, next).next().entries().termAt(next);
     List<Version> expected = checkpoint.changes();
-    Since since = new Since("", expected.get(0).revision() - 1);
+    Since since = new Since("", expected.getFirst().revision() - 1);
     List<Version> restored =
         restore(
             group,
@@ -158,7 +158,7 @@ final class MetadataArchive implements AutoCloseable {
     ProcessCluster.wipe(data);
     Path raft = Files.createDirectories(data).resolve("raft");
     String name = "copy-" + ++copies;
-    String address = "127.0.0.1:" + Ports.free(1).get(0);
+    String address = "127.0.0.1:" + Ports.free(1).getFirst();
     List<String> arguments = new ArrayList<>(List.of("restore", "" + directory, "" + raft));
     arguments.addAll(target);
     arguments.addAll(

@@ -170,10 +170,10 @@ final class MetadataCluster implements AutoCloseable {
       start(host);
     }
     awaitOpen(hosts);
-    monitor.await("the bootstrap", () -> call(hosts.get(0), "bootstrap " + ROOT_GROUP));
+    monitor.await("the bootstrap", () -> call(hosts.getFirst(), "bootstrap " + ROOT_GROUP));
     for (String group : GROUPS) {
       if (!group.equals(ROOT_GROUP)) {
-        monitor.await("group " + group, () -> call(hosts.get(0), "create " + group));
+        monitor.await("group " + group, () -> call(hosts.getFirst(), "create " + group));
       }
     }
     awaitHealthy();

@@ -142,7 +142,7 @@ final class MetadataFaults {
       begin(kind);
       monitor.count("fault " + kind);
       if (changesGroups) {
-        groups.changeDuringFaults(spared.get(0));
+        groups.changeDuringFaults(spared.getFirst());
       }
       cluster.observe(Duration.ofMillis(episode.nextInt(6_000)));
     }
@@ -160,14 +160,14 @@ final class MetadataFaults {
     monitor.print("  ending the faults");
     Collections.shuffle(endings, episode);
     while (!endings.isEmpty()) {
-      endings.remove(0).run();
+      endings.removeFirst().run();
       cluster.observe(Duration.ofMillis(episode.nextInt(4_000)));
     }
     if (changesGroups) {
-      groups.finishChanges(spared.get(0));
+      groups.finishChanges(spared.getFirst());
     }
     while (!checks.isEmpty()) {
-      checks.remove(0).run();
+      checks.removeFirst().run();
     }
   }
 
@@ -372,7 +372,7 @@ final class MetadataFaults {
             "the end of the rebuild",
             () -> {
               List<File> left = MetadataCluster.filesUnder(setAside(host)).toList();
-              return unless(left.size() == 1 && left.get(0).getName().endsWith(".done"), left);
+              return unless(left.size() == 1 && left.getFirst().getName().endsWith(".done"), left);
             }));
   }
 
@@ -384,7 +384,7 @@ final class MetadataFaults {
     ProcessCluster.wipe(setAside(host));
     List<Path> segments = sealedSegments(host);
     if (!segments.isEmpty()) {
-      flipBit(segments.get(0));
+      flipBit(segments.getFirst());
     }
     cluster.start(host);
     return cluster.expectNewReplicas(host);

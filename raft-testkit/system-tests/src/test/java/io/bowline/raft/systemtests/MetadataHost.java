@@ -244,7 +244,7 @@ final class MetadataHost {
     RaftAdmin admin = node.admin().within(CALL_TIMEOUT);
     return switch (action) {
       case "transfer" -> {
-        TransferOutcome outcome = admin.transfer(NodeId.of(arguments.get(0))).join();
+        TransferOutcome outcome = admin.transfer(NodeId.of(arguments.getFirst())).join();
         yield reply(outcome instanceof TransferOutcome.Done, outcome);
       }
       case "bootstrap" -> {
@@ -257,7 +257,7 @@ final class MetadataHost {
         yield reply(outcome instanceof BackupOutcome.Written, outcome);
       }
       case "start-hash" -> {
-        hashes.put(group, admin.hashState(Long.parseLong(arguments.get(0)), _ -> {}));
+        hashes.put(group, admin.hashState(Long.parseLong(arguments.getFirst()), _ -> {}));
         yield OK;
       }
       case "await-hash" -> {

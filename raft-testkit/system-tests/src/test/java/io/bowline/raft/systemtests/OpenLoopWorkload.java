@@ -141,7 +141,7 @@ final class OpenLoopWorkload implements AutoCloseable {
       }
       if (outcome instanceof Outcome.Committed<List<Count>> done) {
         synchronized (receivedCounts) {
-          receivedCounts.set(Math.toIntExact(done.reply().get(0).value()));
+          receivedCounts.set(Math.toIntExact(done.reply().getFirst().value()));
         }
       }
     }

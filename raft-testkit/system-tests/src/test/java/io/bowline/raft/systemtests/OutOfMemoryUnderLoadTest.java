@@ -66,7 +66,7 @@ class OutOfMemoryUnderLoadTest {
             .isInstanceOfSatisfying(
                 Outcome.Committed.class,
                 read ->
-                    assertThat(((List<?>) read.reply()).get(0))
+                    assertThat(((List<?>) read.reply()).getFirst())
                         .isInstanceOfSatisfying(
                             Count.class,
                             count ->

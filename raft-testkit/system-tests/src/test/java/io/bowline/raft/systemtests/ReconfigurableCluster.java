@@ -68,7 +68,7 @@ final class ReconfigurableCluster implements AutoCloseable {
 
   /** Assigns a new address, which takes effect when the node next starts. */
   void assignNewAddress(int number) {
-    addresses.set(number, "127.0.0.2:" + Ports.free(1).get(0));
+    addresses.set(number, "127.0.0.2:" + Ports.free(1).getFirst());
   }
 
   /** Starts the node and waits until it has opened its group. */

@@ -47,7 +47,7 @@ final class ResourceTrend {
   }
 
   String latest() {
-    return name + " " + samples.get(samples.size() - 1);
+    return name + " " + samples.getLast();
   }
 
   String summary() {

@@ -219,7 +219,7 @@ class RunbookPagesTest {
   @Tag("long")
   void namedReplicaReplacesAGroupThatHasAQuorum(boolean hasHostDirectories) throws Exception {
     bootstrap(hasHostDirectories);
-    String block = RunbookShell.blocks("diverged.md", "Start over from one replica", 1).get(0);
+    String block = RunbookShell.blocks("diverged.md", "Start over from one replica", 1).getFirst();
 
     // The page has the chosen member stop last.
     String plan = recover(NODES, "", block);
@@ -248,7 +248,8 @@ class RunbookPagesTest {
       }
     }
 
-    assertThat(recover(NODES, "", RunbookShell.blocks("copies.md", "A node is fenced", 1).get(0)))
+    assertThat(
+            recover(NODES, "", RunbookShell.blocks("copies.md", "A node is fenced", 1).getFirst()))
         .containsPattern("recovers +orders");
 
     startNewGroupsAndCheckRows(10);
@@ -301,7 +302,7 @@ class RunbookPagesTest {
     }
     String entry = find("--stop-before (\\d+@\\d+)", haltMessages()).group(1);
 
-    String block = RunbookShell.blocks("failing-command.md", "Drop the command", 1).get(0);
+    String block = RunbookShell.blocks("failing-command.md", "Drop the command", 1).getFirst();
 
     String plan = recover(NODES, "", block.replace("42@3", entry));
 
@@ -390,7 +391,7 @@ class RunbookPagesTest {
         .atMost(TIMEOUT)
         .ignoreExceptions() // the archive has no backup at first
         .until(() ->
-            Archive.find(new FileDisk(), archive).get(0).locateLast().last().index() >= index);
+            Archive.find(new FileDisk(), archive).getFirst().locateLast().last().index() >= index);
   }
 
   private void saveDatabase(String node, String group) throws Exception {
@@ -414,7 +415,7 @@ class RunbookPagesTest {
             .map(node -> cluster.root(node).status().join())
             .filter(status -> status.haltedBecause() == null)
             .toList();
-    return running.isEmpty() || (running.size() == 1 && running.get(0).leader() == null);
+    return running.isEmpty() || (running.size() == 1 && running.getFirst().leader() == null);
   }
 
   private String haltMessages() {
@@ -430,15 +431,15 @@ class RunbookPagesTest {
    * @param options are added to the first candidate's report
    */
   private String recover(List<String> candidates, String options) throws Exception {
-    return recover(candidates, options, step("3. Make the plan", 1).get(0));
+    return recover(candidates, options, step("3. Make the plan", 1).getFirst());
   }
 
   /** Takes the command of the plan from another page. */
   private String recover(List<String> candidates, String options, String block) throws Exception {
-    runOn(candidates, step("1. Stop every host", 1).get(0));
+    runOn(candidates, step("1. Stop every host", 1).getFirst());
     String report = step("2. Report each directory", 2).get(cluster.hasHostDirectories ? 1 : 0);
     for (String node : candidates) {
-      String added = node.equals(candidates.get(0)) ? options : "";
+      String added = node.equals(candidates.getFirst()) ? options : "";
       on(node).run(asNode(node, report).replace(" > ", " " + added + " > "));
     }
     String lost = NODES.stream().filter(node -> !candidates.contains(node)).collect(joining(","));
@@ -447,7 +448,7 @@ class RunbookPagesTest {
       on("n1").run("cp -a " + copy.group(1) + " " + copy.group(2));
     }
     for (String node : candidates) {
-      assertThat(on(node).run(asNode(node, step("4. Apply the plan", 1).get(0))))
+      assertThat(on(node).run(asNode(node, step("4. Apply the plan", 1).getFirst())))
           .contains("APPLIED");
     }
     return plan;

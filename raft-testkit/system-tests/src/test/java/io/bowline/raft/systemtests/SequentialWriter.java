@@ -35,7 +35,7 @@ final class SequentialWriter implements AutoCloseable {
         .thenApply(outcome -> {
           pendingCall.complete(outcome);
           if (outcome instanceof Outcome.Committed<List<Count>> done) {
-            acknowledged.set(done.reply().get(0).value());
+            acknowledged.set(done.reply().getFirst().value());
           }
           return outcome;
         });

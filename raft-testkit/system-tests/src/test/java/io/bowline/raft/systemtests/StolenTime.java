@@ -43,7 +43,7 @@ final class StolenTime implements AutoCloseable {
       return new long[STATES];
     }
     try {
-      return Arrays.stream(Files.readAllLines(STATISTICS).get(0).split(" +", -1))
+      return Arrays.stream(Files.readAllLines(STATISTICS).getFirst().split(" +", -1))
           .skip(1)
           .limit(STATES)
           .mapToLong(Long::parseLong)

@@ -242,11 +242,11 @@ class UndoCommandTest {
   /** Restores the first folder on n1, starts that host, and returns its rows' keys. */
   private Set<Long> restore(String... target) throws Exception {
     Path data = Files.createDirectories(cluster.nodes.data(0));
-    String folder = Archive.find(new FileDisk(), archive).get(0).folder().toString();
+    String folder = Archive.find(new FileDisk(), archive).getFirst().folder().toString();
     List<String> arguments = new ArrayList<>(List.of("restore", folder, data + "/raft"));
     arguments.addAll(List.of(target));
     arguments.addAll(List.of("--cluster", RowsHost.CLUSTER, "--group", GROUP.value()));
-    arguments.addAll(List.of("--node", "n1", "--address", cluster.nodes.addresses().get(0)));
+    arguments.addAll(List.of("--node", "n1", "--address", cluster.nodes.addresses().getFirst()));
     bowline(arguments.toArray(String[]::new));
     try (Stream<Path> files = Files.walk(archive.getParent())) {
       for (Path receipt : files.filter(file -> file.toString().endsWith(".restored")).toList()) {

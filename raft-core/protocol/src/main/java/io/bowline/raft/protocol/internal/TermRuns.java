@@ -114,7 +114,7 @@ public final class TermRuns {
    * received index plus 1 if all match.
    */
   public long firstNew(List<TermRun> received) {
-    long next = received.get(0).first();
+    long next = received.getFirst().first();
     for (int i = 0; i < received.size(); i++) {
       TermRun run = received.get(i);
       while (next <= run.last()) {

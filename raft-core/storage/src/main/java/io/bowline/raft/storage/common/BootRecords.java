@@ -104,7 +104,7 @@ public final class BootRecords {
     }
     List<BootId> boots = links.getOrDefault(link, List.of());
     // A peer whose own disk went back in time may remember a boot ID that add() has dropped.
-    boolean mayBeDropped = !boots.isEmpty() && boot.counter() < boots.get(0).counter();
+    boolean mayBeDropped = !boots.isEmpty() && boot.counter() < boots.getFirst().counter();
     if (boot.counter() >= completeFrom && !mayBeDropped) {
       return Verdict.FOREIGN;
     }

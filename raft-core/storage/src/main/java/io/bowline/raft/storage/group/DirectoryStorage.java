@@ -162,7 +162,7 @@ final class DirectoryStorage implements RaftStorage {
   @Override
   public void append(List<EntryBatch> batches, long commitIndex, Completion done) {
     identity().requireFounded();
-    long term = batches.isEmpty() ? 0 : batches.get(batches.size() - 1).last().term();
+    long term = batches.isEmpty() ? 0 : batches.getLast().last().term();
     if (term > termVoteFile.ballot().term()) {
       throw new IllegalArgumentException(
           "cannot append an entry of term "

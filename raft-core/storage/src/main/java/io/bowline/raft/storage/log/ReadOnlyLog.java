@@ -53,9 +53,7 @@ public final class ReadOnlyLog implements Closeable {
 
   /** Returns the last index, or {@code firstIndex() - 1} if the log is empty. */
   public long lastIndex() {
-    return unprovenTail.isEmpty()
-        ? lastProven
-        : unprovenTail.get(unprovenTail.size() - 1).lastIndex();
+    return unprovenTail.isEmpty() ? lastProven : unprovenTail.getLast().lastIndex();
   }
 
   /**

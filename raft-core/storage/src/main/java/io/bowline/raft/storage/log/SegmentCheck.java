@@ -92,7 +92,10 @@ final class SegmentCheck implements StoredFile {
       frames.verify(window.bytes(), window.positionOf(framesAt), framesAt);
       if (!frames.corruptions().isEmpty()) {
         throw new CorruptFileException(
-            "in the block at byte " + at + ", " + frames.corruptions().get(0).describeIndexes());
+            "in the block at byte "
+                + at
+                + ", "
+                + frames.corruptions().getFirst().describeIndexes());
       }
       at = segment.align(block.end());
       fingerprint += frames.fingerprint();

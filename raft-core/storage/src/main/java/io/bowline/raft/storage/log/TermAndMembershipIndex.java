@@ -71,7 +71,7 @@ final class TermAndMembershipIndex {
    * entries among them, and the last entry's timestamp.
    */
   void append(List<TermRun> more, List<EntryBatch.MembershipAt> moreMemberships, long time) {
-    dropFrom(more.get(0).first());
+    dropFrom(more.getFirst().first());
     for (TermRun run : more) {
       terms.append(run.term(), run.last());
     }
@@ -102,9 +102,8 @@ final class TermAndMembershipIndex {
 
   private void dropFrom(long index) {
     terms.truncate(index);
-    while (!memberships.isEmpty()
-        && memberships.get(memberships.size() - 1).id().index() >= index) {
-      memberships.remove(memberships.size() - 1);
+    while (!memberships.isEmpty() && memberships.getLast().id().index() >= index) {
+      memberships.removeLast();
     }
   }
 

@@ -63,7 +63,7 @@ final class GroupLogReplayer {
     if (moved.isEmpty() || entries.firstIndex() <= lastMovedIndex()) {
       moved.add(new EntryExtentList());
     }
-    moved.get(moved.size() - 1).add(EntryExtent.of(entries, logPosition));
+    moved.getLast().add(EntryExtent.of(entries, logPosition));
     trackTermsAndMemberships(entries);
   }
 
@@ -71,7 +71,7 @@ final class GroupLogReplayer {
     if (moved.isEmpty()) {
       return 0;
     }
-    EntryExtentList copies = moved.get(moved.size() - 1);
+    EntryExtentList copies = moved.getLast();
     return copies.get(copies.size() - 1).last();
   }
 

@@ -204,7 +204,8 @@ public final class SharedLogRecovery {
   private long reserveCopyPosition(BlockHeader block) {
     unproven.add(block);
     return SegmentFiles.logPosition(
-        manifest.newestSegment() + 1, BlockHeader.PAGE + block.offset() - unproven.get(0).offset());
+        manifest.newestSegment() + 1,
+        BlockHeader.PAGE + block.offset() - unproven.getFirst().offset());
   }
 
   public RecoveryReport report(long entries, long bytes) {

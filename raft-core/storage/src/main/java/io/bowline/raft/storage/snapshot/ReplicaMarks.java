@@ -92,7 +92,7 @@ public final class ReplicaMarks {
    * @return the marker, which may be from an earlier start, or null if there is none
    */
   public synchronized @Nullable UnappliedMarker unappliedMarker() {
-    return unappliedMarkers.isEmpty() ? null : unappliedMarkers.get(unappliedMarkers.size() - 1);
+    return unappliedMarkers.isEmpty() ? null : unappliedMarkers.getLast();
   }
 
   /**

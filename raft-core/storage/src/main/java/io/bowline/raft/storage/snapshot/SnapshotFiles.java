@@ -209,7 +209,7 @@ public final class SnapshotFiles {
    * none.
    */
   public synchronized long namedIndex() {
-    EntryId newest = names.isEmpty() ? null : idOf(names.get(names.size() - 1));
+    EntryId newest = names.isEmpty() ? null : idOf(names.getLast());
     return newest == null ? 0 : newest.index();
   }
 
@@ -394,7 +394,7 @@ public final class SnapshotFiles {
   /** Returns the newest snapshot's size in bytes, or 0 if there is none or it cannot be opened. */
   public long newestBytes() {
     List<EntryId> kept = kept();
-    return kept.isEmpty() ? 0 : bytesOf(kept.get(0));
+    return kept.isEmpty() ? 0 : bytesOf(kept.getFirst());
   }
 
   /** Returns a snapshot's size in bytes, or 0 if it cannot be opened. */

@@ -190,7 +190,7 @@ class DirectoryMetadataTest {
         StorageFixture.on(disk)
             .bootstrap(CLUSTER, GROUP, NODE, StorageFixture.INITIAL, new SplittableRandom(1));
     Membership two = StorageFixture.bootstrapRecord(storage);
-    Membership one = Membership.of(two.members().get(0));
+    Membership one = Membership.of(two.members().getFirst());
     storage.saveFounding(Founding.complete(one));
     StorageFixture.saveBallot(storage, 1);
     StorageFixture.append(storage, Entries.membership(1, 1, two));

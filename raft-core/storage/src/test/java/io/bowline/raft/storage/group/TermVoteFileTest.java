@@ -212,7 +212,7 @@ class TermVoteFileTest {
           new TermVoteSlot(
               1, identity.cluster(), OTHER.incarnation(), VOTE, LogRecoveryHints.NONE));
 
-      assertThatThrownBy(() -> file.storedFiles().get(0).verify(0))
+      assertThatThrownBy(() -> file.storedFiles().getFirst().verify(0))
           .isInstanceOf(CorruptFileException.class);
     }
   }

@@ -73,8 +73,8 @@ class CompactionTest {
   private static void assertLogRange(RaftStorage storage, long maxFirst, long last)
       throws StorageException {
     List<Long> indexes = indexes(storage);
-    assertThat(indexes.get(0)).isLessThanOrEqualTo(maxFirst);
-    assertThat(indexes.get(indexes.size() - 1)).isEqualTo(last);
+    assertThat(indexes.getFirst()).isLessThanOrEqualTo(maxFirst);
+    assertThat(indexes.getLast()).isEqualTo(last);
     assertThat(storage.log().last()).isEqualTo(new EntryId(last, 3));
   }
 
@@ -398,7 +398,7 @@ class CompactionTest {
     RaftStorage created = StorageFixture.bootstrap(disk, SMALL_PACKED);
     saveBallot(created, 3);
     Snapshots.publish(snapshots(created), 100, 20, 30);
-    EntryId base = snapshots(created).kept().get(0);
+    EntryId base = snapshots(created).kept().getFirst();
     created.close();
     Identity owner = created.identity();
     SegmentHeader aged =

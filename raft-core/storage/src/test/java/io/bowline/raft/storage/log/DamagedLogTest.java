@@ -342,7 +342,8 @@ class DamagedLogTest {
     saveBallot(storage, 1);
     append(storage, Entries.batch(1, 1, 1, 30));
     CrashDisk before = disk.afterPowerCut(false);
-    LogBlockCorruptor.flip(before, segment(1), LogBlockCorruptor.of(before, 1).get(0).end() - 1);
+    LogBlockCorruptor.flip(
+        before, segment(1), LogBlockCorruptor.of(before, 1).getFirst().end() - 1);
     assertThat(recovered(resume(before)))
         // The corrupt entry is dropped, because it looks like an interrupted write (durability.md
         // rule D-c).
@@ -353,7 +354,7 @@ class DamagedLogTest {
     idle(storage);
     assertThat(disk.operations()).as("no second sync block is written").isEqualTo(operations);
     CrashDisk after = disk.afterPowerCut(false);
-    LogBlockCorruptor.flip(after, segment(1), LogBlockCorruptor.of(after, 1).get(0).end() - 1);
+    LogBlockCorruptor.flip(after, segment(1), LogBlockCorruptor.of(after, 1).getFirst().end() - 1);
     assertRefused(after, "index 1 is faulty");
   }
 
@@ -368,7 +369,7 @@ class DamagedLogTest {
   @Test
   void corruptFooterOfSealedSegmentPreventsStart() throws Exception {
     CrashDisk disk = threeSegments();
-    BlockHeader last = LogBlockCorruptor.of(disk, 1).get(LogBlockCorruptor.of(disk, 1).size() - 1);
+    BlockHeader last = LogBlockCorruptor.of(disk, 1).getLast();
     LogBlockCorruptor.flip(disk, segment(1), Segment.align(last.end(), 512) + 8);
 
     assertRefused(disk, segment(1).toString(), "no footer is readable");

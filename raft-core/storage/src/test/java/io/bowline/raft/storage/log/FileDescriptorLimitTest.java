@@ -161,7 +161,7 @@ class FileDescriptorLimitTest {
     disk.limitTo(disk.open());
     append(storage, Entries.batch(1, 1, 1, SEGMENT_FILLING_BYTES));
     assertThat(spaceEvents).hasSize(1);
-    assertThat(spaceEvents.get(0)).hasMessageContaining("out of file descriptors");
+    assertThat(spaceEvents.getFirst()).hasMessageContaining("out of file descriptors");
 
     List<@Nullable IOException> done = new ArrayList<>();
     storage.append(List.of(Entries.batch(2, 1, 1, SEGMENT_FILLING_BYTES)), 0, done::add);

@@ -26,7 +26,10 @@ class OverwriteAfterCorruptionTest {
     append(storage, Entries.batch(1, 1, 1, 100));
     append(storage, Entries.batch(2, 1, 3, 100));
     BlockHeader first =
-        LogBlockCorruptor.of(disk, 1).stream().filter(b -> b.last().index() == 1).toList().get(0);
+        LogBlockCorruptor.of(disk, 1).stream()
+            .filter(b -> b.last().index() == 1)
+            .toList()
+            .getFirst();
     try (DiskFile file = disk.open(StorageFixture.segment(1))) {
       long payload = first.offset() + BlockHeader.HEADER_BYTES + Frame.HEADER_BYTES;
       file.write(ByteBuffer.allocate(10), payload);

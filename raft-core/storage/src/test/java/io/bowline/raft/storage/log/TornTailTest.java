@@ -75,7 +75,7 @@ class TornTailTest {
     RecoveryReport report = resume(disk.copy()).report();
     long blockBytes = last.end() - last.offset();
     assertThat(report.tornBytes()).isEqualTo(blockBytes);
-    assertThat(report.findings().get(0))
+    assertThat(report.findings().getFirst())
         .contains("torn tail of " + blockBytes + " bytes from byte " + last.offset());
     assertTheTailWasDropped(disk);
   }
@@ -235,7 +235,8 @@ class TornTailTest {
     RaftStorage storage = resume(disk);
     append(storage, Entries.batch(4, 1, 1, 30));
 
-    assertThat(LogBlockCorruptor.of(disk, 2).get(0).number()).isEqualTo(last.number() + 1);
-    assertThat(LogBlockCorruptor.of(disk, 2).get(0).durableBlock()).isEqualTo(last.number() - 1);
+    assertThat(LogBlockCorruptor.of(disk, 2).getFirst().number()).isEqualTo(last.number() + 1);
+    assertThat(LogBlockCorruptor.of(disk, 2).getFirst().durableBlock())
+        .isEqualTo(last.number() - 1);
   }
 }

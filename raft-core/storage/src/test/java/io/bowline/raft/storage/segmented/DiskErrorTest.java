@@ -93,6 +93,6 @@ class DiskErrorTest {
     failureLatch.record(new IOException("No space left on device"));
     List<@Nullable IOException> reported = new ArrayList<>();
     assertThat(failureLatch.rejectIfSet(reported::add)).isTrue();
-    assertThat(((StorageException) reported.get(0)).retryable()).isFalse();
+    assertThat(((StorageException) reported.getFirst()).retryable()).isFalse();
   }
 }

@@ -118,10 +118,10 @@ class ExhaustiveCrashTest {
   }
 
   private static void commit(RaftStorage storage, Progress progress, EntryBatch... batches) {
-    List<String> state = new ArrayList<>(progress.states.get(progress.states.size() - 1));
+    List<String> state = new ArrayList<>(progress.states.getLast());
     for (EntryBatch batch : batches) {
       while (state.size() >= batch.firstIndex()) {
-        state.remove(state.size() - 1);
+        state.removeLast();
       }
       state.addAll(Entries.texts(batch));
     }

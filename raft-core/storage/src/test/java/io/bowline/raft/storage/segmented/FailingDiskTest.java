@@ -166,7 +166,7 @@ class FailingDiskTest {
 
     append(storage, Entries.batch(11, 1, 10, 3000)); // fits into the preallocated space
     assertThat(spaceEvents).hasSize(1);
-    assertThat(spaceEvents.get(0)).hasMessageContaining("No space left");
+    assertThat(spaceEvents.getFirst()).hasMessageContaining("No space left");
 
     List<@Nullable IOException> done = new ArrayList<>();
     storage.append(List.of(Entries.batch(21, 1, 100, 3000)), 0, done::add);
@@ -248,7 +248,7 @@ class FailingDiskTest {
     storage.close();
 
     assertThat(done).hasSize(1);
-    assertThat(done.get(0)).isInstanceOf(StorageException.class);
+    assertThat(done.getFirst()).isInstanceOf(StorageException.class);
     disk.limitTo(Long.MAX_VALUE);
     assertThat(recovered(resume(disk.afterPowerCut(false)))).isEmpty();
   }

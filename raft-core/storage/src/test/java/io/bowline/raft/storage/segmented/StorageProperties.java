@@ -108,7 +108,7 @@ class StorageProperties {
 
     private List<String> after(List<EntryBatch> batches) {
       List<String> state =
-          new ArrayList<>(acknowledged.subList(0, (int) batches.get(0).firstIndex() - 1));
+          new ArrayList<>(acknowledged.subList(0, (int) batches.getFirst().firstIndex() - 1));
       batches.forEach(batch -> state.addAll(Entries.texts(batch)));
       return state;
     }
@@ -125,7 +125,7 @@ class StorageProperties {
       List<List<String>> allowed = new ArrayList<>(List.of(acknowledged, after(batches)));
       try {
         append(batches);
-        allowed.remove(0);
+        allowed.removeFirst();
       } catch (CrashDisk.PowerCut _) {
         assertThat(disk.operations()).isPositive();
       }

@@ -73,7 +73,7 @@ class DamagedSharedLogTest extends SharedLogTestBase {
   }
 
   private static int last(List<Integer> blocks) {
-    return blocks.get(blocks.size() - 1);
+    return blocks.getLast();
   }
 
   private void assertStarts(Path directory, int entries) throws IOException {
@@ -225,7 +225,7 @@ class DamagedSharedLogTest extends SharedLogTestBase {
             0,
             (file, _) ->
                 Files.copy(
-                    segments(temp.resolve("other")).get(0),
+                    segments(temp.resolve("other")).getFirst(),
                     file,
                     StandardCopyOption.REPLACE_EXISTING)),
         "of another directory");

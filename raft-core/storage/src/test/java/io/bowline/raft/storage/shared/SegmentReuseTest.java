@@ -134,7 +134,7 @@ class SegmentReuseTest extends SharedLogTestBase {
     SharedLog log = open(disk, DIRECTORY);
     append(createReplica(log, B), 1, 1, 1, 10);
     GroupLogIndex index = log.contents.group(B);
-    EntryExtent extent = index.extentsFrom(1, 1).get(0);
+    EntryExtent extent = index.extentsFrom(1, 1).getFirst();
     try (ExtentReader reader = new ExtentReader(log.segments)) {
       assertThat(reader.read(index, extent).count()).isEqualTo(1);
 

@@ -231,7 +231,7 @@ class SharedLogTest extends SharedLogTestBase {
                   public void force(Completion done) {
                     pendingFsyncs.add(() -> file.force(done));
                     if (!holds.get()) {
-                      pendingFsyncs.remove(0).run();
+                      pendingFsyncs.removeFirst().run();
                     }
                   }
                 };
@@ -247,9 +247,9 @@ class SharedLogTest extends SharedLogTestBase {
     groups.forEach(group ->
         group.append(List.of(Entries.batch(1, 1, 1, 10)), 0, _ -> completions.incrementAndGet()));
 
-    pendingFsyncs.remove(0).run();
+    pendingFsyncs.removeFirst().run();
     assertThat(completions).hasValue(1);
-    pendingFsyncs.remove(0).run();
+    pendingFsyncs.removeFirst().run();
     assertThat(completions).hasValue(20);
     assertThat(pendingFsyncs).isEmpty();
   }
@@ -266,7 +266,7 @@ class SharedLogTest extends SharedLogTestBase {
     next.append(List.of(Entries.batch(1, 1, 1, 100)), 0, _ -> durable.add("next"));
     voter.saveBallot(new Ballot(2, StorageFixture.OTHER), _ -> {});
 
-    queued.remove(0).run();
+    queued.removeFirst().run();
 
     assertThat(durable).containsExactly("A null");
     log.close();

@@ -328,7 +328,7 @@ class SnapshotFilesTest {
     List<EntryId> kept = files.kept();
     assertThat(kept).hasSizeBetween(Math.min(2, published), 2);
     if (!kept.isEmpty()) {
-      assertThat(kept.get(0).index()).isBetween((long) published, published + 1L);
+      assertThat(kept.getFirst().index()).isBetween((long) published, published + 1L);
     }
     for (EntryId last : kept) {
       Snapshots.assertIntact(files, last, 20, 30);
@@ -337,6 +337,6 @@ class SnapshotFilesTest {
     CrashDisk again = disk.afterPowerCut(false);
     assertThat(Snapshots.on(again).kept()).isEqualTo(kept);
     Snapshots.publish(files, 9, 20, 30);
-    assertThat(Snapshots.on(disk.afterPowerCut(false)).kept().get(0).index()).isEqualTo(9);
+    assertThat(Snapshots.on(disk.afterPowerCut(false)).kept().getFirst().index()).isEqualTo(9);
   }
 }

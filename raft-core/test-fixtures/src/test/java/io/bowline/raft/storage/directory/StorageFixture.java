@@ -110,7 +110,7 @@ public final class StorageFixture {
     List<@Nullable IOException> results = new ArrayList<>();
     storage.append(List.of(batches), 0, results::add);
     assertThat(results).hasSize(1);
-    return results.get(0);
+    return results.getFirst();
   }
 
   public static void append(RaftStorage storage, EntryBatch... batches) {
@@ -127,7 +127,7 @@ public final class StorageFixture {
     List<@Nullable IOException> results = new ArrayList<>();
     storage.saveBallot(ballot, results::add);
     assertThat(results).hasSize(1);
-    return results.get(0);
+    return results.getFirst();
   }
 
   public static void saveBallot(RaftStorage storage, long term) {

@@ -118,7 +118,7 @@ final class DirectoryCreator {
           DirectoryRefusedException.Reason.NOT_EMPTY,
           directory
               + " holds '"
-              + data.get(0)
+              + data.getFirst()
               + "', so it is not empty. Check the path, or stop its node and move its data aside: "
               + command
               + " into an empty directory");

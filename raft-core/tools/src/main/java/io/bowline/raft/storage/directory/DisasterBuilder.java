@@ -207,7 +207,7 @@ final class DisasterBuilder implements LogStore.Builder {
       archived =
           state.kind() == Kind.ARCHIVE
               ? ReplaySource.entriesOf(
-                  Archive.find(reader, requireNonNull(backup.getParent())).get(0),
+                  Archive.find(reader, requireNonNull(backup.getParent())).getFirst(),
                   meta.last().index() + 1,
                   state.last().index())
               : _ -> EntryBatch.EMPTY;

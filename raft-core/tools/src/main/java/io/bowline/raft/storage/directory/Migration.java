@@ -193,7 +193,7 @@ public final class Migration {
   }
 
   private Identity newIdentity(RandomGenerator random) {
-    Identity old = directories.get(0).identity();
+    Identity old = directories.getFirst().identity();
     Incarnation incarnation = Incarnation.draw(random);
     String address = requireNonNull(old.list().member(old.node())).address();
     Member self = Member.voter(old.node(), address).withIncarnation(incarnation);

@@ -97,7 +97,7 @@ record RecoverableState(
     SnapshotMeta snapshot = snapshots.newest();
     LogShape shape = replica.logAround(snapshot);
     EntryId last = shape.last();
-    EntryId named = corrupt.isEmpty() ? last : corrupt.get(0);
+    EntryId named = corrupt.isEmpty() ? last : corrupt.getFirst();
     long lastSeen = Math.max(replica.lastSeen(), Math.max(last.index(), named.index()));
     long term = Math.max(replica.highestTerm(), Math.max(last.term(), named.term()));
     RecoverableLog log =
@@ -226,11 +226,13 @@ record RecoverableState(
     if (log.damage() != null || corruptSnapshotIndex() <= last().index()) {
       return log.damage();
     }
-    return "the snapshot at " + corruptSnapshots.get(0) + " is corrupt, and the log ends before it";
+    return "the snapshot at "
+        + corruptSnapshots.getFirst()
+        + " is corrupt, and the log ends before it";
   }
 
   long corruptSnapshotIndex() {
-    return corruptSnapshots.isEmpty() ? 0 : corruptSnapshots.get(0).index();
+    return corruptSnapshots.isEmpty() ? 0 : corruptSnapshots.getFirst().index();
   }
 
   /** The highest index that the directory is known to have held. */
@@ -252,7 +254,7 @@ record RecoverableState(
   /** Returns the highest term of any entry or snapshot in the directory. */
   long highestTerm() {
     return Math.max(
-        log.highestTerm(), corruptSnapshots.isEmpty() ? 0 : corruptSnapshots.get(0).term());
+        log.highestTerm(), corruptSnapshots.isEmpty() ? 0 : corruptSnapshots.getFirst().term());
   }
 
   /** Returns the membership at {@link #last}, or the initial list of a replica without a log. */

@@ -51,7 +51,7 @@ record ReplaySource(
       if (!backup.toAbsolutePath().startsWith(path.toAbsolutePath())) {
         continue;
       }
-      Archive folder = Archive.find(disk, path).get(0);
+      Archive folder = Archive.find(disk, path).getFirst();
       for (ArchivedBackup found : folder.backups()) {
         if (found.file().toAbsolutePath().equals(backup.toAbsolutePath())) {
           // The group's other folders hold the terms of earlier restores and recoveries.

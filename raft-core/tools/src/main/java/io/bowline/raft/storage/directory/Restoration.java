@@ -650,7 +650,7 @@ public final class Restoration implements Closeable {
   }
 
   private static Identity identity(Wish options, Membership record, RandomGenerator random) {
-    Incarnation own = requireNonNull(record.members().get(0).incarnation());
+    Incarnation own = requireNonNull(record.members().getFirst().incarnation());
     return Identity.begun(
         options.cluster(),
         options.group(),

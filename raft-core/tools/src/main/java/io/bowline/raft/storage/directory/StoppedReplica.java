@@ -120,8 +120,8 @@ record StoppedReplica(
     // A group's first leader has a higher term than the entry that created the group.
     long term = highestTerm;
     List<Identity.Recovered> recoveries = new ArrayList<>(identity.past().recoveries());
-    while (!recoveries.isEmpty() && term <= recoveries.get(recoveries.size() - 1).entry().term()) {
-      Identity.Recovered undone = recoveries.remove(recoveries.size() - 1);
+    while (!recoveries.isEmpty() && term <= recoveries.getLast().entry().term()) {
+      Identity.Recovered undone = recoveries.removeLast();
       id = undone.from();
       last = Math.min(last, undone.entry().index() - 1);
       term = entryAt(last).term();

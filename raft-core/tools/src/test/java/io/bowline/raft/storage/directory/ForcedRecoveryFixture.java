@@ -71,7 +71,7 @@ final class ForcedRecoveryFixture {
       assertThat(storage.ballot()).isEqualTo(new Ballot(entry.term(), self));
       assertThat(storage.log().last()).isEqualTo(entry);
       EntryBatch last = storage.read(entry.index(), 1);
-      assertThat(last.memberships().get(0).membership().members()).isEqualTo(record.members());
+      assertThat(last.memberships().getFirst().membership().members()).isEqualTo(record.members());
       for (long index = storage.log().before().index() + 1; index < entry.index(); index++) {
         assertThat(storage.read(index, 1).termAt(index)).isLessThan(entry.term());
       }

@@ -179,7 +179,7 @@ class GoldenFilesTest {
         load(GOLDEN.resolve("backup.hex")));
     List<Archive> found = Archive.find(stored, ArchiveFixture.DIRECTORY);
 
-    assertThat(new ArchiveVerifier(found.get(0)).verify(_ -> {})).isEmpty();
+    assertThat(new ArchiveVerifier(found.getFirst()).verify(_ -> {})).isEmpty();
     assertThat(ArchiveSearch.locate(found, Instant.ofEpochSecond(8)).last())
         .isEqualTo(new EntryId(9, 3));
   }
@@ -221,7 +221,7 @@ class GoldenFilesTest {
 
   private static byte[] load(Path golden) throws IOException {
     List<String> lines = Files.readAllLines(golden);
-    byte[] bytes = new byte[Integer.parseInt(lines.get(0).replace("length ", ""))];
+    byte[] bytes = new byte[Integer.parseInt(lines.getFirst().replace("length ", ""))];
     HexFormat hex = HexFormat.of().withDelimiter(" ");
     for (String line : lines.subList(1, lines.size())) {
       byte[] part = hex.parseHex(line.substring(7));

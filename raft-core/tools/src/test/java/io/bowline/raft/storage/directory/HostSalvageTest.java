@@ -261,7 +261,7 @@ class HostSalvageTest {
 
   /** Adds the learner in entry 2, which a snapshot covers, and then appends entries 3 and 4. */
   private void createSoleVoterWithLearner() throws IOException {
-    Member voter = hosts.create("a", 1).members().get(0);
+    Member voter = hosts.create("a", 1).members().getFirst();
     Member learner = Member.voter(id(2), "learner:2").as(Member.Role.LEARNER);
     Membership grown =
         Membership.of(voter, learner.withIncarnation(StorageFixture.OTHER.incarnation()));
@@ -409,7 +409,7 @@ class HostSalvageTest {
       assertThat(formerLogs)
           .as("%s%s", plan, kept)
           .anyMatch(old -> old.size() >= kept.size() && old.subList(0, kept.size()).equals(kept));
-      if (!kept.equals(formerLogs.get(formerLogs.size() - 1))) {
+      if (!kept.equals(formerLogs.getLast())) {
         assertThat(plan).containsPattern(" a keeps .*LOSE");
       }
     }

@@ -68,6 +68,6 @@ class LogAndSnapshotInspectorTest {
         .containsExactly(
             new SnapshotInspector.Found(
                 new EntryId(5, 3), bytes.length, Snapshots.meta(5), null, false));
-    assertThat(SnapshotInspector.look(directory, true).get(0).damage()).contains("byte 4096");
+    assertThat(SnapshotInspector.look(directory, true).getFirst().damage()).contains("byte 4096");
   }
 }

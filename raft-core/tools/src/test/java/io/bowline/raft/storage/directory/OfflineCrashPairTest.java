@@ -104,7 +104,7 @@ class OfflineCrashPairTest {
       throws IOException {
     SharedLogInspection log = SharedLogInspection.open(disk, directory);
     assertThat(log.groups()).hasSize(1);
-    StoredGroup group = log.group(log.groups().get(0));
+    StoredGroup group = log.group(log.groups().getFirst());
     RecoverableState state = RecoverableState.of(disk, log, group);
     assertThat(state.snapshot()).isNotNull();
     assertThat(state.last()).isEqualTo(last);

@@ -97,7 +97,7 @@ public final class SingleNodeClient implements ClientTransport.Listener, AutoClo
 
   /** Extracts the counter's value from a reply to {@link #query} or {@link #add}. */
   public static long value(ClientReply.Done done) {
-    return Counters.COUNTS.decode(done.reply().view()).get(0).value();
+    return Counters.COUNTS.decode(done.reply().view()).getFirst().value();
   }
 
   private CompletableFuture<ClientReply> send(LongFunction<ClientRequest> request) {

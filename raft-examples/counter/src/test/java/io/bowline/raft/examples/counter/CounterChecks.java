@@ -63,7 +63,7 @@ final class CounterChecks {
   /** Asserts that all replicas have the same counters. */
   static void assertReplicasAgree(RunEnd<Command, List<Count>> end) {
     List<Map<String, Long>> replicas = replicas(end);
-    assertThat(replicas).allSatisfy(replica -> assertThat(replica).isEqualTo(replicas.get(0)));
+    assertThat(replicas).allSatisfy(replica -> assertThat(replica).isEqualTo(replicas.getFirst()));
   }
 
   /**
@@ -162,7 +162,7 @@ final class CounterChecks {
 
   private static long value(ClientCall<Command, List<Count>> answered) {
     List<Count> reply = answered.reply();
-    return reply == null ? 0 : reply.get(0).value();
+    return reply == null ? 0 : reply.getFirst().value();
   }
 
   private static Map<String, Long> sums(Collection<Command> commands) {

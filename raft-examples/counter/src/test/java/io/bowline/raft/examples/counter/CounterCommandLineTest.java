@@ -45,7 +45,8 @@ class CounterCommandLineTest {
 
   @Test
   void portInUseNamesTheNodesOption() throws Exception {
-    try (ServerSocket taken = new ServerSocket(ports.get(0), 1, InetAddress.getLoopbackAddress())) {
+    try (ServerSocket taken =
+        new ServerSocket(ports.getFirst(), 1, InetAddress.getLoopbackAddress())) {
       assertThat(errorOf("serve n1 --data n1 --first"))
           .contains("cannot listen on 127.0.0.1:" + taken.getLocalPort(), "--nodes");
     }
@@ -101,7 +102,7 @@ class CounterCommandLineTest {
   private String errorOf(String arguments) throws Exception {
     List<String> output = run(arguments, 1);
     assertThat(output).hasSizeBetween(1, 2);
-    return output.get(output.size() - 1);
+    return output.getLast();
   }
 
   private List<String> run(String arguments, int exitCode) throws Exception {

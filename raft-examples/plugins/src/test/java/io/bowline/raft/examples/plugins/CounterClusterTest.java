@@ -43,7 +43,7 @@ class CounterClusterTest {
       }
 
       NodeProcess restarted = cluster.start(killed.id(), killed.address(), "resume");
-      NodeProcess joining = cluster.start("n4", CounterCluster.freeAddresses(1).get(0), "join");
+      NodeProcess joining = cluster.start("n4", CounterCluster.freeAddresses(1).getFirst(), "join");
       assertThat(joining.ask("leads")).isEqualTo("false");
       eventually(
           () -> assertThat(cluster.leader().ask("add n4 " + joining.address())).startsWith("Done"));

@@ -151,7 +151,7 @@ class BookingsTest {
     var feed = bookings.await(Bookings.FEED, 0L, Duration.ofMinutes(1));
 
     assertThat(bookings.outcomeOf(feed).orElseThrow().events()).containsExactly("A1 held");
-    assertThat(starts).containsExactly(starts.get(0), starts.get(0));
+    assertThat(starts).containsExactly(starts.getFirst(), starts.getFirst());
   }
 
   static void follow(RaftClient<Command, Reply> client, Flow.Subscriber<Bookings.Feed> subscriber) {

@@ -82,7 +82,7 @@ class FailureReportTest {
     List<String> list = listOf(service);
 
     List<String> calls = list.subList(1, list.size() - 1);
-    String expected = list.get(list.size() - 1).replace("but the model expects", "").strip();
+    String expected = list.getLast().replace("but the model expects", "").strip();
     assertThat(calls).hasSizeBetween(2, 4);
     assertThat(lastReply(new Locks(), calls)).hasToString(expected);
     assertThat(lastReply(new LocksSimTest.ReusesTokens(), calls)).doesNotHaveToString(expected);

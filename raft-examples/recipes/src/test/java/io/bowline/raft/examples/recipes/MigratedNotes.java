@@ -62,7 +62,7 @@ final class MigratedNotes {
       tx.put(SHARED_NOTES, id, note);
       tx.delete(NOTES, id);
     } else {
-      tx.put(NOTES, id, new Note(note.authors().get(0), note.text()));
+      tx.put(NOTES, id, new Note(note.authors().getFirst(), note.text()));
     }
   }
 

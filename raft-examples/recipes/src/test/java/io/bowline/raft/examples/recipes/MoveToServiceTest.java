@@ -171,7 +171,7 @@ class MoveToServiceTest {
         assertThat(plain.get(2).applicationLevel()).isEqualTo(FROZEN_LEVEL);
         List<Row> rows = new ArrayList<>();
         states.get(2).counts.forEach((guest, count) -> rows.add(new Row(guest, count)));
-        try (var service = second.get(0).clientBuilder().timeout(MAX_WAIT).open()) {
+        try (var service = second.getFirst().clientBuilder().timeout(MAX_WAIT).open()) {
           copy(rows.subList(0, BATCH_ROWS), service); // An attempt that was interrupted.
           assertThatThrownBy(() -> service.submitAndWait(END_IMPORT, 26L).orElseThrow())
               .hasMessageContaining("rows are missing");

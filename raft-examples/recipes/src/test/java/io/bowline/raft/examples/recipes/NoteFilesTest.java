@@ -170,7 +170,7 @@ class NoteFilesTest {
         assertThat(client.submitAndWait("no-text").orElseThrow()).isEqualTo("invalid");
         assertThat(node.snapshot().get()).isInstanceOf(SnapshotOutcome.Taken.class);
       }
-      machines.remove(0).close();
+      machines.removeFirst().close();
 
       try (var node = group(n1).resume();
           var client = node.openClient()) {
@@ -208,7 +208,7 @@ class NoteFilesTest {
     machines.add(new NoteFiles(root));
     Files.createDirectory(root.resolve("live/requests")); // The table cannot be saved over it.
 
-    assertThatIOException().isThrownBy(machines.get(0)::snapshot);
+    assertThatIOException().isThrownBy(machines.getFirst()::snapshot);
 
     assertThat(root.resolve("copies")).isEmptyDirectory();
   }

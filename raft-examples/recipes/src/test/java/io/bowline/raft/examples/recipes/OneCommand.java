@@ -14,7 +14,7 @@ record OneCommand<C, R>(long index, long term, int applicationLevel, C command, 
 
   R applyTo(StateMachine<C, R> state) throws Exception {
     state.apply(this);
-    return replies.get(0);
+    return replies.getFirst();
   }
 
   @Override

@@ -149,7 +149,7 @@ class RejectingServiceTest {
     try (var cluster = LocalCluster.start(1, node -> node.group(SERVICE));
         var transport = GrpcClientTransport.plaintext()) {
       RaftNode<Command, Reply> node = cluster.node(cluster.leader());
-      String address = node.status().get().membership().members().get(0).address();
+      String address = node.status().get().membership().members().getFirst().address();
       try (var client =
           RaftClient.builder()
               .cluster(ClusterId.of("local"))

@@ -322,7 +322,8 @@ class ScaleOutTest {
       servers.put(id, server);
       maps.add(server.open(Map.of(), _ -> {}));
     }
-    assertThat(maps.get(0).admin().bootstrap().join()).isInstanceOf(MembershipOutcome.Done.class);
+    assertThat(maps.getFirst().admin().bootstrap().join())
+        .isInstanceOf(MembershipOutcome.Done.class);
     serveHttp();
 
     assertThat(

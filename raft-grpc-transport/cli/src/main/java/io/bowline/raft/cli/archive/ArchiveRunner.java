@@ -188,7 +188,7 @@ public final class ArchiveRunner implements Closeable {
     } else if (!replicas.isEmpty()) {
       foldersOfAbsentGroups.remove(group);
       if (!followed.containsKey(group)) {
-        follow(group, replicas.get(0).host().getCluster());
+        follow(group, replicas.getFirst().host().getCluster());
       }
     } else if (named.isEmpty() && stopIfDestroyed(group, view)) {
       return "the group is destroyed. Its folder stays until you delete it";

@@ -118,15 +118,15 @@ public final class ClusterDiagnosis {
       }
     }
     for (List<Map.Entry<String, FailureView>> same : byCause.values()) {
-      boolean isTableMismatch = StatusCodes.isTableMismatch(same.get(0).getValue());
+      boolean isTableMismatch = StatusCodes.isTableMismatch(same.getFirst().getValue());
       report(
           isTableMismatch ? Kind.TABLE_MISMATCH : Kind.WORK_FAILING,
           host.getNode()
               + " of group "
-              + same.get(0).getKey()
+              + same.getFirst().getKey()
               + (same.size() == 1 ? "" : " and " + (same.size() - 1) + " more")
               + ": "
-              + StatusNotes.formatFailure(same.get(0).getValue())
+              + StatusNotes.formatFailure(same.getFirst().getValue())
               + (isTableMismatch
                   ? ". See docs/guide/releases.md#table-checks"
                   : ". See docs/operations/health.md#failing-work"));
@@ -145,10 +145,10 @@ public final class ClusterDiagnosis {
           Kind.DATABASE_REPLACED,
           host.getNode()
               + " of group "
-              + lost.get(0).getGroup()
+              + lost.getFirst().getGroup()
               + (lost.size() == 1 ? "" : " and " + (lost.size() - 1) + " more")
               + ": "
-              + StatusNotes.formatDatabaseLosses(lost.get(0))
+              + StatusNotes.formatDatabaseLosses(lost.getFirst())
               + ". Unless you replaced it, check its disk and its mount");
     }
   }

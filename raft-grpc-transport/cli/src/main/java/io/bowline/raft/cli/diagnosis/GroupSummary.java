@@ -71,7 +71,7 @@ public record GroupSummary(
     return new GroupSummary(
         group.id(),
         state,
-        group.hasLeader() ? group.reports().get(0).host().getNode() : unreachedLeader,
+        group.hasLeader() ? group.reports().getFirst().host().getNode() : unreachedLeader,
         voters,
         serving,
         new TreeSet<>(),

@@ -212,7 +212,7 @@ public final class ArchiveCommand {
       return List.of(
           new Problem(false, "group " + group + " has no backup yet: check the archiver's output"));
     }
-    if (folders.get(folders.size() - 1).isDestroyed()) {
+    if (folders.getLast().isDestroyed()) {
       if (arguments.maxAge != null && arguments.selection.groups.contains(group)) {
         return List.of(
             new Problem(false, "group " + group + " is destroyed: remove it from --group"));

@@ -125,7 +125,7 @@ public final class RestoreCommand implements Callable<Integer> {
       // All backups and folders of an archived group share one receipt.
       Path source =
           isArchive
-              ? folders.get(0).folder().resolveSibling(folders.get(0).group().value())
+              ? folders.getFirst().folder().resolveSibling(folders.getFirst().group().value())
               : backup;
       String duplicateError = newGroup.duplicateRestoreError(source, group);
       if (duplicateError != null && isArchive && isInReadOnlyDirectory(source)) {

@@ -83,7 +83,7 @@ final class RestoreTarget {
     FileDisk disk = FileDisk.forReading();
     List<String> groups =
         Archive.requireGroups(disk, archive).stream().map(GroupId::value).toList();
-    Path first = Archive.folderPaths(disk, archive).get(0);
+    Path first = Archive.folderPaths(disk, archive).getFirst();
     if (first.equals(archive.toAbsolutePath().normalize())
         || (group == null && groups.size() == 1)) {
       return Archive.find(disk, archive);

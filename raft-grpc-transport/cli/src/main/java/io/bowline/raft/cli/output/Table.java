@@ -28,7 +28,7 @@ public final class Table {
 
   public void print() {
     int[] widths =
-        IntStream.range(0, rows.get(0).size())
+        IntStream.range(0, rows.getFirst().size())
             .map(column -> rows.stream().mapToInt(row -> row.get(column).length()).max().orElse(0))
             .toArray();
     for (List<String> row : rows) {

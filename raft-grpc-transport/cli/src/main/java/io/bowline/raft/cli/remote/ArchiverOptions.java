@@ -62,7 +62,7 @@ final class ArchiverOptions {
           "--backup-after is " + backupAfterBytes + " bytes: give at least 1MiB");
     }
     ArchivePolicy policy = new ArchivePolicy(backupEvery, backupAfterBytes, keep, confirmed);
-    String surveyed = groups.size() == 1 ? groups.get(0).value() : "";
+    String surveyed = groups.size() == 1 ? groups.getFirst().value() : "";
     BackgroundProgress progress = new BackgroundProgress(remote);
     try (GrpcAdmin admin = remote.connect();
         ArchiveRunner runner =

@@ -55,7 +55,7 @@ final class CanStopCommand {
               ? remote.printOutcome(AdminRequestRunner.noResponse(survey))
               : print(remote, blockers);
         }
-        String progress = "waiting (blockers: " + blockers.size() + "): " + blockers.get(0);
+        String progress = "waiting (blockers: " + blockers.size() + "): " + blockers.getFirst();
         if (!progress.equals(lastProgress)) {
           remote.printProgress(progress);
           lastProgress = progress;

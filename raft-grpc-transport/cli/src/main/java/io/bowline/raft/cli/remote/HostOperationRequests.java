@@ -128,7 +128,7 @@ record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration
     Map<String, String> members = new TreeMap<>();
     for (List<Survey.Seen> views : survey.groups().values()) {
       views
-          .get(0)
+          .getFirst()
           .group()
           .getMembersList()
           .forEach(member -> members.putIfAbsent(member.getId(), member.getAddress()));

@@ -32,7 +32,7 @@ final class JoiningNodeProbe {
   private static @Nullable String probe(GrpcAdmin admin, Survey.Seen leader, WishStep step) {
     String group = leader.group().getGroup();
     Survey.Answer answer =
-        Survey.only(admin, List.of(step.getAddress()), group, TIMEOUT).answers().get(0);
+        Survey.only(admin, List.of(step.getAddress()), group, TIMEOUT).answers().getFirst();
     HostView host = answer.host();
     String node = "the node at " + step.getAddress();
     if (host == null) {

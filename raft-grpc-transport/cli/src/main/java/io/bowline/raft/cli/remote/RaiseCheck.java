@@ -62,7 +62,7 @@ final class RaiseCheck {
       if (!remote.only && !group.hasLeader()) {
         obstacle = refused("NOT_LEADER", group.describeNoLeader().text());
       } else if (!remote.only && !missing.isEmpty() && !hasPassed(memberWait, start)) {
-        pause("waiting for " + missing.get(0).getId() + ", to compare the replicas");
+        pause("waiting for " + missing.getFirst().getId() + ", to compare the replicas");
         continue;
       } else {
         for (MemberView member : missing) {
@@ -175,7 +175,7 @@ final class RaiseCheck {
 
   private boolean keptItsLeader(GroupCondition before) {
     return remote.survey(admin).groups().values().stream()
-        .map(reports -> reports.get(0).group())
+        .map(reports -> reports.getFirst().group())
         .anyMatch(now -> GroupCondition.isLeading(now) && now.getTerm() == before.best().getTerm());
   }
 

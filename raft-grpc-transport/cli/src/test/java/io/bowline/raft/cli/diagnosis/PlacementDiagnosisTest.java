@@ -22,7 +22,7 @@ class PlacementDiagnosisTest {
   }
 
   private GroupSummary row() {
-    return GroupSummary.rows(cluster.survey()).get(0);
+    return GroupSummary.rows(cluster.survey()).getFirst();
   }
 
   @Test

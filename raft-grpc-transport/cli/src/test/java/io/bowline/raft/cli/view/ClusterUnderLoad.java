@@ -49,7 +49,7 @@ final class ClusterUnderLoad implements AutoCloseable {
               .node(NodeId.of(id))
               .transport(hostTransport)
               .open());
-      hostTransport.serveAdmin(hosts.get(hosts.size() - 1));
+      hostTransport.serveAdmin(hosts.getLast());
     }
     Membership members =
         Membership.of(
@@ -68,7 +68,7 @@ final class ClusterUnderLoad implements AutoCloseable {
     client =
         RaftClient.builder()
             .cluster(ClusterId.of("shop"))
-            .group(GroupId.of(GROUPS.get(0)))
+            .group(GroupId.of(GROUPS.getFirst()))
             .commands(Codec.utf8())
             .replies(Codec.int64())
             .addresses(hosts.stream().map(RaftHost::address).toList())

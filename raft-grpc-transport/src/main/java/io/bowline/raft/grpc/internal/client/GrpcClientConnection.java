@@ -311,7 +311,7 @@ public final class GrpcClientConnection
       waitingSinceNanos = System.nanoTime();
     }
     if (hasOnlyCommands(batch)) {
-      gate.onSending(batch.get(batch.size() - 1).id());
+      gate.onSending(batch.getLast().id());
     }
     if (!open || sendBuffer.queuedBytes() > 0) {
       // A closed stream awaits no reply, and the rest of a backlog has waited already.

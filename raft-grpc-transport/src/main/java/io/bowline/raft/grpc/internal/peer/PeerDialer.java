@@ -120,7 +120,7 @@ final class PeerDialer {
       }
       OutboundPeerStream current = attempt;
       int known = current == null ? -1 : now.indexOf(current.address());
-      if (known > 0 && openedNanos == null && !now.get(0).equals(addresses.get(0))) {
+      if (known > 0 && openedNanos == null && !now.getFirst().equals(addresses.getFirst())) {
         known = -1; // Abandon the unfinished attempt in favor of the new preferred address.
       }
       outdated = known < 0 ? current : null;
@@ -205,7 +205,7 @@ final class PeerDialer {
       timeoutSeconds = DialTimeout.INITIAL_SECONDS;
       lost = false;
       shutdownNanos = null;
-      stored = addresses.get(0);
+      stored = addresses.getFirst();
       elsewhere =
           !stream.address().equals(stored)
               && !stream.address().equals(lastConnectedAddress)

@@ -147,7 +147,7 @@ public final class PeerDialerRegistry {
     PeerConnections known = connections.get(peer);
     return known == null || known.dialers.isEmpty()
         ? Optional.empty()
-        : known.dialers.get(0).openStream();
+        : known.dialers.getFirst().openStream();
   }
 
   private void drop(NodeId peer) {

@@ -25,7 +25,7 @@ final class CertificateChains {
   static List<X509Certificate> path(List<X509Certificate> chain, List<X509Certificate> trusted) {
     List<X509Certificate> path = new ArrayList<>();
     List<X509Certificate> remaining = new ArrayList<>(chain);
-    Optional<X509Certificate> next = Optional.of(chain.get(0));
+    Optional<X509Certificate> next = Optional.of(chain.getFirst());
     while (next.isPresent()) {
       X509Certificate certificate = next.get();
       path.add(certificate);
@@ -45,7 +45,7 @@ final class CertificateChains {
    */
   static Optional<X509Certificate> issuerWithIdentity(
       List<X509Certificate> chain, List<X509Certificate> trusted, IdentityMapper names) {
-    X509Certificate leaf = chain.get(0);
+    X509Certificate leaf = chain.getFirst();
     if (trusted.contains(leaf)) {
       return Optional.empty(); // The leaf is trusted directly, so its issuers do not matter.
     }

@@ -92,7 +92,7 @@ public final class CertifiedKey extends X509ExtendedKeyManager {
 
   /** Ignores a suffix such as that of {@code EC/secp256r1}, which Bouncy Castle's TLS adds. */
   private @Nullable String aliasFor(String... keyTypes) {
-    String own = chain.get(0).getPublicKey().getAlgorithm();
+    String own = chain.getFirst().getPublicKey().getAlgorithm();
     return Arrays.stream(keyTypes).anyMatch(type -> own.equals(type) || type.startsWith(own + "/"))
         ? ALIAS
         : null;

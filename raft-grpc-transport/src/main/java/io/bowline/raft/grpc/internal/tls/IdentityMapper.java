@@ -102,11 +102,11 @@ public final class IdentityMapper {
     if (found.size() != 1) {
       return null;
     }
-    MatchResult name = IDENTITY.matcher(found.get(0).text).results().findFirst().orElseThrow();
+    MatchResult name = IDENTITY.matcher(found.getFirst().text).results().findFirst().orElseThrow();
     return new Certificates.Name(
         name.group(1),
         new Caller(Caller.Role.valueOf(name.group(2).toUpperCase(Locale.ROOT)), name.group(3)),
-        found.get(0).ignoresCase);
+        found.getFirst().ignoresCase);
   }
 
   /** Whether the certificate has any identity, even a malformed or ambiguous one. */

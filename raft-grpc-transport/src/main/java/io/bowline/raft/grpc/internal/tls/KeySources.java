@@ -97,7 +97,7 @@ public final class KeySources {
         leaves.stream().anyMatch(leaf -> names.name(leaf) != null),
         "%s %s",
         chainFile.setting(),
-        names.missingIdentity(leaves.get(0)));
+        names.missingIdentity(leaves.getFirst()));
     return key;
   }
 
@@ -169,13 +169,13 @@ public final class KeySources {
               + ": set keyAlias to one of "
               + String.join(", ", aliases));
     }
-    return matching.get(0);
+    return matching.getFirst();
   }
 
   private CertifiedKey withIdentity(PrivateKey key, List<X509Certificate> chain)
       throws GeneralSecurityException {
     CertifiedKey certified = CertifiedKey.of(key, chain);
-    X509Certificate leaf = certified.chain().get(0);
+    X509Certificate leaf = certified.chain().getFirst();
     if (names.name(leaf) == null) {
       throw new CredentialException("has a certificate that " + names.missingIdentity(leaf));
     }

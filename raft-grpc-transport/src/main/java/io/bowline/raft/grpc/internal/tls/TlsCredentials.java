@@ -44,7 +44,7 @@ record TlsCredentials(
     CertifiedKey key = keyContent.loader().load(problems);
     TrustSources.Trust trusted = trustContent.loader().load(problems);
     List<X509Certificate> chain = key == null ? List.of() : key.chain();
-    Certificates.Name name = key == null ? null : names.name(chain.get(0));
+    Certificates.Name name = key == null ? null : names.name(chain.getFirst());
     problems.unless(
         name == null || cluster == null || name.cluster().equals(cluster.value()),
         "cluster=%s does not match the certificate of %s: use a certificate of that cluster",
@@ -77,7 +77,7 @@ record TlsCredentials(
 
   /** Returns the leaf certificate, or null for a client without one. */
   @Nullable X509Certificate own() {
-    return chain.isEmpty() ? null : chain.get(0);
+    return chain.isEmpty() ? null : chain.getFirst();
   }
 
   /**
@@ -94,7 +94,7 @@ record TlsCredentials(
     return problem == null
         ? null
         : "peers with the same CA file will reject the certificate of "
-            + names.describe(chain.get(0))
+            + names.describe(chain.getFirst())
             + ": "
             + problem
             + ". Check the dates, the CA file, the intermediate certificates,"

@@ -38,7 +38,7 @@ class HandshakeBatchingTest {
       });
 
       assertThat(stream.sent).hasSize(1);
-      assertThat(PeerBatchCodec.decode(stream.sent.get(0).readAllBytes(), n1.id)).hasSize(32);
+      assertThat(PeerBatchCodec.decode(stream.sent.getFirst().readAllBytes(), n1.id)).hasSize(32);
     }
   }
 

@@ -227,7 +227,7 @@ class DecoderBoundsTest {
 
     assertThatThrownBy(() -> decode(hello))
         .satisfies(e -> assertThat(e.getMessage()).hasSizeLessThan(200).doesNotContain("\n"));
-    if (PeerBatchCodec.decode(batch(refused), N1).get(0) instanceof Packet.Refused read) {
+    if (PeerBatchCodec.decode(batch(refused), N1).getFirst() instanceof Packet.Refused read) {
       assertThat(read.reason()).hasSizeLessThan(600).doesNotContain("\n");
     } else {
       fail("expected a Refused packet");

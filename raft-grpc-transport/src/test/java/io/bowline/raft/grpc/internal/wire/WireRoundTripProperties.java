@@ -94,10 +94,10 @@ class WireRoundTripProperties {
     Packet packet = new Packet.Raft(3, message);
     byte[] bytes = drained(PeerBatchCodec.encode(List.of(packet)));
 
-    assertSame(PeerBatchCodec.decode(bytes.clone(), message.from()).get(0), packet);
+    assertSame(PeerBatchCodec.decode(bytes.clone(), message.from()).getFirst(), packet);
     assertThat((long) bytes.length).isLessThanOrEqualTo(PeerBatchCodec.byteLength(packet));
     byte[] generated = PeerBatch.parseFrom(bytes).toByteArray();
-    assertSame(PeerBatchCodec.decode(generated, message.from()).get(0), packet);
+    assertSame(PeerBatchCodec.decode(generated, message.from()).getFirst(), packet);
   }
 
   @Property(tries = 300)

@@ -105,9 +105,9 @@ public class CoreBenchmark {
     step(new Input.Wake());
     now = 1_000_000_000;
     step(new Input.Wake());
-    receive(new Message.PreVoteReply(PEERS.get(0), 1, true));
+    receive(new Message.PreVoteReply(PEERS.getFirst(), 1, true));
     step(new Input.Durable(write));
-    receive(new Message.VoteReply(PEERS.get(0), 1, true));
+    receive(new Message.VoteReply(PEERS.getFirst(), 1, true));
     replicate(1);
   }
 
@@ -139,11 +139,11 @@ public class CoreBenchmark {
     step(new Input.Receive(message, incarnations(message.from())));
   }
 
-  private static final Incarnation SECOND = incarnation(PEERS.get(0));
+  private static final Incarnation SECOND = incarnation(PEERS.getFirst());
   private static final Incarnation THIRD = incarnation(PEERS.get(1));
 
   private static Incarnation incarnations(NodeId peer) {
-    return peer.equals(PEERS.get(0)) ? SECOND : THIRD;
+    return peer.equals(PEERS.getFirst()) ? SECOND : THIRD;
   }
 
   private void step(Input input) {

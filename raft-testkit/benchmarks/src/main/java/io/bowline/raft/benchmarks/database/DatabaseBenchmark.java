@@ -265,7 +265,7 @@ public final class DatabaseBenchmark extends Benchmark {
   private void addMember(BenchCluster cluster, Path root, int megabytes, Result result)
       throws IOException {
     List<String> addresses = new ArrayList<>(cluster.nodes.addresses());
-    addresses.add("127.0.0.1:" + Ports.free(1).get(0));
+    addresses.add("127.0.0.1:" + Ports.free(1).getFirst());
     int leader = cluster.leader();
     try (ProcessCluster spare = startAlone(root, addresses, NEW_MEMBER, "join")) {
       ask(spare, NEW_MEMBER, "status"); // answers after the node has opened
@@ -343,7 +343,7 @@ public final class DatabaseBenchmark extends Benchmark {
             ClusterId.of(BenchNode.CLUSTER),
             BenchNode.GROUP,
             DatabaseNode.id(0),
-            nodes.addresses().get(0),
+            nodes.addresses().getFirst(),
             GroupSettings.defaults());
     try (InputStream in = ProgressBar.wrap(Files.newInputStream(backup), restoreBar(backup))) {
       Restoration.restore(in, new FileDisk(), restored.resolve("n1"), target, new SecureRandom());

@@ -259,7 +259,7 @@ public final class HostileTrafficBenchmark extends Benchmark {
     boolean isTooSlow = underAttack.p99() > MAX_P99_RATIO * baseline.p99();
     bounds.check(
         isBounded && ended && !isTooSlow && !Double.isNaN(underAttack.newClientMillis()),
-        rows.get(rows.size() - 1));
+        rows.getLast());
   }
 
   private void row(

@@ -78,7 +78,7 @@ public final class OverloadBenchmark extends Benchmark {
   @Override
   protected int run() throws Exception {
     ScratchDirectory.clear(directory);
-    String address = "127.0.0.1:" + Ports.free(1).get(0);
+    String address = "127.0.0.1:" + Ports.free(1).getFirst();
     BacklogGauges waiting = new BacklogGauges();
     try (RaftHost host = host(address, waiting);
         RaftNode<byte[], Long> node = node(host, address);
@@ -153,7 +153,7 @@ public final class OverloadBenchmark extends Benchmark {
         }
         samples.add(sample(elapsed, waiting));
         if (samples.size() % 10 == 0) {
-          System.out.println(samples.get(samples.size() - 1).row());
+          System.out.println(samples.getLast().row());
         }
       }
     }

@@ -94,7 +94,7 @@ public final class RecoveryBenchmark extends Benchmark {
     // Run the log scan once now, so that it allocates its read buffers. Dropping the OS page cache
     // later fragments free memory, which would make new buffers slower.
     scanSeconds();
-    String address = "127.0.0.1:" + Ports.free(1).get(0);
+    String address = "127.0.0.1:" + Ports.free(1).getFirst();
     fill(address);
     System.out.printf(
         Locale.ROOT,

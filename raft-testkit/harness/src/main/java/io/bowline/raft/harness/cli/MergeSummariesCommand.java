@@ -49,7 +49,7 @@ final class MergeSummariesCommand implements Callable<Integer> {
     CampaignReport sum = sum(parts);
     System.out.print(sum.format());
     List<String> problems = new ArrayList<>();
-    for (int part = 0; part < parts.get(0).parts(); part++) {
+    for (int part = 0; part < parts.getFirst().parts(); part++) {
       int wanted = part;
       Optional<SeedRangeSummary> found =
           parts.stream().filter(one -> one.part() == wanted).findFirst();
@@ -93,8 +93,8 @@ final class MergeSummariesCommand implements Callable<Integer> {
    */
   private static CampaignReport sum(List<SeedRangeSummary> parts) {
     return new CampaignReport(
-        parts.get(0).first(),
-        parts.get(0).last(),
+        parts.getFirst().first(),
+        parts.getFirst().last(),
         parts.stream().mapToLong(SeedRangeSummary::runs).sum(),
         parts.stream().mapToLong(SeedRangeSummary::simulatedNanos).sum(),
         parts.stream().mapToLong(SeedRangeSummary::events).sum(),

@@ -117,7 +117,7 @@ final class SimulationWorker implements AutoCloseable {
     if (answer == null || answer.isEmpty()) {
       throw new IOException("the child JVM failed while it loaded '" + directory + "'");
     }
-    boolean swapped = Boolean.parseBoolean(answer.get(0));
+    boolean swapped = Boolean.parseBoolean(answer.getFirst());
     patch = swapped ? directory : patch;
     return swapped;
   }

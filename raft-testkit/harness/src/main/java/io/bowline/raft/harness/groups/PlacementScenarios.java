@@ -80,8 +80,8 @@ final class PlacementScenarios {
   /** Destroys and recreates groups. In half of the runs, one host has missed a destroy. */
   private void destroyAndCreate() {
     List<ReferenceGroup> groups = new ArrayList<>(cluster.groups.values());
-    groups.remove(0);
-    ReferenceGroup leftover = groups.remove(0);
+    groups.removeFirst();
+    ReferenceGroup leftover = groups.removeFirst();
     SimulatedHost missed = random.nextBoolean() ? pick(listed) : null;
     destroy(leftover, cluster.hosts.stream().filter(host -> !host.equals(missed)).toList());
     for (long end = simulation.now() + 65 * SECOND; simulation.now() < end; ) {
@@ -327,7 +327,7 @@ final class PlacementScenarios {
   private List<Member> membersOnLeader(ReferenceGroup group) {
     List<Integer> leaders = cluster.leaders(group);
     Membership membership =
-        leaders.size() == 1 ? cluster.hosts.get(leaders.get(0)).membership(group.id) : null;
+        leaders.size() == 1 ? cluster.hosts.get(leaders.getFirst()).membership(group.id) : null;
     return membership == null ? List.of() : membership.members();
   }
 

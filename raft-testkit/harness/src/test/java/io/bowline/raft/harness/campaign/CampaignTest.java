@@ -85,7 +85,7 @@ class CampaignTest {
     assertThat(report.runs()).isZero();
     assertThat(report.firstSeed()).isEqualTo(9);
     assertThat(updates).hasSize(1);
-    assertThat(updates.get(0).of()).isZero();
+    assertThat(updates.getFirst().of()).isZero();
   }
 
   @Test

@@ -83,7 +83,7 @@ class SeededBugsTest {
         +thr
         """);
 
-    SeededBug bug = SeededBugs.read(temp).get(0);
+    SeededBug bug = SeededBugs.read(temp).getFirst();
 
     assertThat(bug.checks()).containsExactly("A", "B");
     assertThat(bug.apply(temp)).containsEntry("m/A.java", "one\nfour\nthree\n");

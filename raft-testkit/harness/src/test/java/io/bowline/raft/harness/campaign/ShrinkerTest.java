@@ -88,7 +88,7 @@ class ShrinkerTest {
   void faultsBecomeShorterAndEarlier() {
     Shrinker.Shrunk shrunk = shrink(plan -> kinds(plan).contains("PowerCut"));
 
-    FaultSchedule.Strike strike = strikes(shrunk).get(0);
+    FaultSchedule.Strike strike = strikes(shrunk).getFirst();
     assertThat(strike.lengthNanos()).isLessThan(1_000_000);
     assertThat(strike.atNanos()).isLessThan(1_000_000);
   }
@@ -138,7 +138,7 @@ class ShrinkerTest {
 
     assertThat(shrunk.replays()).isLessThanOrEqualTo(Shrinker.MAX_REPLAYS);
     assertThat(progressLines).hasSize(shrunk.replays() - 1);
-    assertThat(progressLines.get(0))
+    assertThat(progressLines.getFirst())
         .startsWith("replay 2 of at most 500: the recorded faults: reproduced");
   }
 

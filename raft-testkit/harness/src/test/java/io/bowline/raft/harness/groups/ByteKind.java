@@ -62,7 +62,7 @@ enum ByteKind {
       case ENTRY -> List.of(liveEntry(disk, log));
       case DEAD_BYTES -> List.of(find(disk, log, DamageCluster.DEAD_COMMAND));
       case FOOTER -> List.of(find(disk, List.of(liveEntry(disk, log).file()), "SEAL"));
-      case NEWEST_SNAPSHOT -> List.of(inSnapshots.get(inSnapshots.size() - 1));
+      case NEWEST_SNAPSHOT -> List.of(inSnapshots.getLast());
       case ALL_SNAPSHOTS -> inSnapshots;
       case TERM_AND_VOTE -> List.of(shared ? lastRecord(disk, log, BALLOT_RECORD) : ballot);
       case TERM_AND_VOTE_AND_COPY ->

@@ -209,8 +209,8 @@ final class DamageCluster {
   <T> T get(Supplier<CompletableFuture<T>> call) {
     List<CompletableFuture<T>> result = new ArrayList<>();
     simulation.run(() -> result.add(call.get()));
-    await("a call completes", result.get(0)::isDone);
-    return result.get(0).join();
+    await("a call completes", result.getFirst()::isDone);
+    return result.getFirst().join();
   }
 
   Path directory(GroupId group) {

@@ -313,7 +313,7 @@ class DamagedDatabaseTest {
           return !restoredIndexes.isEmpty();
         });
 
-    assertThat(restoredIndexes.get(0)).isLessThan(applied[0] - 10);
+    assertThat(restoredIndexes.getFirst()).isLessThan(applied[0] - 10);
     awaitHealed();
   }
 

@@ -50,6 +50,6 @@ class DisksFillTogetherTest {
 
     cluster.machines.forEach(machine -> machine.disk.full(false));
     cluster.awaitHealthy();
-    cluster.await("the write has an outcome", writes.get(0)::isDone);
+    cluster.await("the write has an outcome", writes.getFirst()::isDone);
   }
 }

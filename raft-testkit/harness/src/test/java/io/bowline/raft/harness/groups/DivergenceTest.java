@@ -281,8 +281,8 @@ class DivergenceTest {
   void statesAreHashedAtOneIndexAndADifferenceIsReported() {
     start();
     List<Outcome<StateHash>> equal = hashStates();
-    assertThat(equal).containsOnly(equal.get(0));
-    assertThat(equal.get(0).orElseThrow().version()).isEqualTo(7);
+    assertThat(equal).containsOnly(equal.getFirst());
+    assertThat(equal.getFirst().orElseThrow().version()).isEqualTo(7);
     run(5);
     assertThat(divergedFrom(0)).isEmpty();
 
@@ -332,7 +332,7 @@ class DivergenceTest {
 
     CompletableFuture<Outcome<StateHash>> hash = leader.admin().hashState(0, _ -> {});
     cluster.await("the state is captured", () -> !closing.isEmpty());
-    cluster.get(() -> closing.get(0));
+    cluster.get(() -> closing.getFirst());
 
     assertThat(counter.openViews).isZero();
     assertThat(refusal(cluster.get(() -> hash))).isInstanceOf(Refusal.Closed.class);

@@ -156,7 +156,7 @@ class DrainHostTest {
   @Test
   void drainCoversGroupsThatOpenLaterAndEndsWithTheProcess() {
     cluster.machines.forEach(Machine::boot);
-    Machine drained = cluster.machines.get(0);
+    Machine drained = cluster.machines.getFirst();
     assertThat(drain(drained)).isEqualTo(new HostDrain(true, 0, Map.of()));
     cluster.machines.forEach(Machine::open);
     assertNeverLeads(drained);

@@ -37,7 +37,7 @@ class DurableStateDirectoryTest {
     cluster.stateMachines = (_, _) -> database;
     cluster.groupOptions =
         group -> group.snapshots(SnapshotConfig.defaults().withEveryLogBytes(50_000));
-    Machine machine = cluster.machines.get(0);
+    Machine machine = cluster.machines.getFirst();
     for (int restart = 0; restart < 6; restart++) {
       machine.start();
       cluster.write(GROUP, "x".repeat(15_000));

@@ -591,7 +591,7 @@ class EarlyApplyTest {
   private <T> CompletableFuture<T> call(Supplier<CompletableFuture<T>> call) {
     List<CompletableFuture<T>> result = new ArrayList<>();
     cluster.simulation.run(() -> result.add(call.get()));
-    return result.get(0);
+    return result.getFirst();
   }
 
   private void stall() {

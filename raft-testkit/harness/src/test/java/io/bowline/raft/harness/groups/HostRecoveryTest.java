@@ -124,7 +124,7 @@ class HostRecoveryTest {
     HostRenewal.renew(survivor.disk.process(), directory, List.of(), random, _ -> {});
     FoundingId own =
         SharedLogInspection.of(survivor.disk.process(), directory)
-            .get(0)
+            .getFirst()
             .identity()
             .founding()
             .id();
@@ -149,7 +149,7 @@ class HostRecoveryTest {
   @ValueSource(ints = {1, 3})
   void salvagedHostServesEveryWriteAgain(int hosts) throws IOException {
     DamageCluster damaged = new DamageCluster(2, Layout.HOST_DIRECTORY, hosts, 2).startAndFill();
-    Machine machine = damaged.machines.get(0);
+    Machine machine = damaged.machines.getFirst();
     Incarnation old = machine.incarnation(GROUP);
     damaged.machines.forEach(Machine::crash);
     // Only the peers could replace an entry that no snapshot covers.

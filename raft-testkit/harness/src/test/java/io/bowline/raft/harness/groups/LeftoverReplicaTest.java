@@ -32,7 +32,7 @@ class LeftoverReplicaTest {
     cluster.run(15);
     long withoutLeftover = hostMessagesInAMinute();
 
-    GroupId group = placed.get(0);
+    GroupId group = placed.getFirst();
     FoundingId bootstrapId = cluster.leaderStatus(group).founding().founding();
     var reached = List.of(Names.id(0), Names.id(1));
     assertThat(cluster.hosts.get(() -> admin.destroy(group, bootstrapId, reached)).problems())

@@ -209,7 +209,7 @@ class MetadataSnapshotTest {
   private SnapshotFiles files(Machine machine) {
     Path directory = cluster.directory(GROUP).resolve(SnapshotFiles.DIRECTORY);
     if (cluster.layout == Layout.HOST_DIRECTORY) {
-      directory = directory.resolve(machine.disk.list(directory).get(0));
+      directory = directory.resolve(machine.disk.list(directory).getFirst());
     }
     try {
       return new SnapshotFiles(machine.disk.process(), directory, 0);
@@ -504,7 +504,7 @@ class MetadataSnapshotTest {
   void fullSnapshotsThatKeepFailingDoNotPostponeCompaction() {
     start(Layout.GROUP_DIRECTORY, 3);
     Machine leader = cluster.leader(GROUP);
-    long newest = files(leader).kept().get(0).index();
+    long newest = files(leader).kept().getFirst().index();
     failsFullSnapshots = true;
 
     for (int i = 0; i < 48; i++) {
@@ -528,7 +528,7 @@ class MetadataSnapshotTest {
     lost.start();
     cluster.awaitHealthy();
     writeIntervals(2);
-    assertThat(files(lost).keptFull()).contains(files(lost).kept().get(0));
+    assertThat(files(lost).keptFull()).contains(files(lost).kept().getFirst());
     int copies = fullSnapshotsTaken;
 
     restart(lost);
@@ -554,7 +554,7 @@ class MetadataSnapshotTest {
     writeIntervals(4);
     cluster.simulation.run(Duration.ofMinutes(11)); // a mere copy would expire
     for (Machine machine : cluster.machines) {
-      assertThat(files(machine).keptFull()).contains(files(machine).kept().get(0));
+      assertThat(files(machine).keptFull()).contains(files(machine).kept().getFirst());
     }
 
     cluster.machines.forEach(Machine::crash);
@@ -624,7 +624,7 @@ class MetadataSnapshotTest {
     cluster.simulation.run(Duration.ofSeconds(1));
 
     for (Machine machine : cluster.machines) {
-      assertThat(files(machine).keptFull()).containsExactly(files(machine).kept().get(0));
+      assertThat(files(machine).keptFull()).containsExactly(files(machine).kept().getFirst());
     }
   }
 
@@ -713,7 +713,7 @@ class MetadataSnapshotTest {
   void survivorIsRecoveredOnlyWithItsDatabaseAndKeepsEveryWrite(Layout layout) throws IOException {
     start(layout, 3);
     Machine survivor = stopWithSurvivor(this::powerCut);
-    EntryId snapshot = files(survivor).kept().get(0);
+    EntryId snapshot = files(survivor).kept().getFirst();
 
     assertThat(recover(survivor, null)).contains("REFUSED", "That log needs a database");
     assertThat(recover(survivor, new EntryId(1, snapshot.term())))
@@ -737,7 +737,7 @@ class MetadataSnapshotTest {
     cluster.machines.forEach(Machine::crash);
     assertThat(files(survivor).keptFull())
         .isNotEmpty()
-        .doesNotContain(files(survivor).kept().get(0));
+        .doesNotContain(files(survivor).kept().getFirst());
     databases.clear();
 
     assertThat(recover(survivor, null)).contains("recovers ");
@@ -764,7 +764,7 @@ class MetadataSnapshotTest {
 
     files(survivor).marks().setRestoring(true);
 
-    assertThat(recover(survivor, files(survivor).kept().get(0)))
+    assertThat(recover(survivor, files(survivor).kept().getFirst()))
         .contains("REFUSED", "That log needs a database");
   }
 }

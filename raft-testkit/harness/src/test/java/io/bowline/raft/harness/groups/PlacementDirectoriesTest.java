@@ -126,7 +126,7 @@ class PlacementDirectoriesTest {
 
     cluster.awaitReady(3);
 
-    assertThat(both.get(0).groups()).isEmpty();
+    assertThat(both.getFirst().groups()).isEmpty();
     assertThat(cluster.leaderStatus(PLACED).mayFail()).hasValue(1);
   }
 

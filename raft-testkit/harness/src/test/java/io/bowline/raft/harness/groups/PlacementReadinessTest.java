@@ -107,15 +107,15 @@ class PlacementReadinessTest {
   @Test
   void replicaThatFailsToOpenIsReportedAndNotReplaced() {
     form(2);
-    var before = cluster.leaderStatus(placed.get(0)).membership();
-    failsToOpen = (_, group) -> group.equals(placed.get(0));
+    var before = cluster.leaderStatus(placed.getFirst()).membership();
+    failsToOpen = (_, group) -> group.equals(placed.getFirst());
 
     cluster.start(3);
     cluster.run(20);
 
     assertThat(isReady(3)).isFalse();
     assertThat(failures(3)).singleElement().asString().contains("placement", "g1", "no licence");
-    assertThat(cluster.leaderStatus(placed.get(0)).membership()).isEqualTo(before);
+    assertThat(cluster.leaderStatus(placed.getFirst()).membership()).isEqualTo(before);
   }
 
   @Test
@@ -144,7 +144,7 @@ class PlacementReadinessTest {
   @Test
   void restartedHostIsReadyOnlyAfterItsPlacedReplicaHasCaughtUp() {
     form(1);
-    GroupId group = placed.get(0);
+    GroupId group = placed.getFirst();
     cluster.host(3).crash();
     for (int i = 0; i < 30; i++) {
       cluster.hosts.write(group, "x".repeat(15_000));
@@ -164,7 +164,7 @@ class PlacementReadinessTest {
   void replicaThatStopsAfterItHasServedLeavesItsHostReady() {
     form(1);
 
-    cluster.hosts.get(cluster.host(3).node(placed.get(0))::closeAsync);
+    cluster.hosts.get(cluster.host(3).node(placed.getFirst())::closeAsync);
     cluster.run(15);
 
     assertThat(isReady(3)).isTrue();
@@ -174,7 +174,7 @@ class PlacementReadinessTest {
   @Test
   void emptiedHostIsNotReadyWhileItsGroupElectsALeader() {
     form(1);
-    GroupId group = placed.get(0);
+    GroupId group = placed.getFirst();
     cluster.hosts.get(() -> cluster.hosts.leader(group).node(group).admin().transfer(Names.id(2)));
     cluster.run(1);
     silenced = group;
@@ -198,7 +198,7 @@ class PlacementReadinessTest {
     cluster.wipe(3);
     cluster.start(3);
     cluster.run(15);
-    assertThat(cluster.host(3).runs(placed.get(0))).isFalse();
+    assertThat(cluster.host(3).runs(placed.getFirst())).isFalse();
     assertThat(failures(3)).singleElement().asString().contains("g1", "paused");
 
     cluster.host(1).host().setAutopilotPaused(false);
@@ -216,7 +216,7 @@ class PlacementReadinessTest {
     cluster.start(3);
     cluster.run(10);
 
-    cluster.hosts.get(cluster.host(2).node(placed.get(0))::closeAsync);
+    cluster.hosts.get(cluster.host(2).node(placed.getFirst())::closeAsync);
     cluster.run(30);
     assertThat(isReady(3)).isFalse();
 
@@ -227,7 +227,7 @@ class PlacementReadinessTest {
   @Test
   void learnerThatIsLostDuringAMoveIsReplaced() {
     form(1);
-    GroupId group = placed.get(0);
+    GroupId group = placed.getFirst();
     cluster.start(4);
     cluster.list(1, 2, 4);
     cluster.hosts.await(
@@ -243,7 +243,7 @@ class PlacementReadinessTest {
   @Test
   void delayedReportDoesNotReviveADestroyedGroup() {
     form(1);
-    GroupId group = placed.get(0);
+    GroupId group = placed.getFirst();
     int follower = cluster.hosts.leader(group).slot == 2 ? 2 : 3;
     cluster.hosts.get(cluster.host(follower).node(group)::closeAsync);
     cluster.run(8);
@@ -281,7 +281,7 @@ class PlacementReadinessTest {
   @Test
   void followerThatRestartsAfterItsDestroyDoesNotReviveTheGroup() {
     form(1);
-    GroupId group = placed.get(0);
+    GroupId group = placed.getFirst();
     RaftConfig patient = RaftConfig.builder().electionTimeout(Duration.ofSeconds(6)).build();
     cluster.hosts.groupOptions = builder -> builder.config(patient);
     cluster.start(1, 2, 3);
@@ -303,7 +303,7 @@ class PlacementReadinessTest {
   @Test
   void replicaThatAloneWasDestroyedIsReplacedAfterARestart() {
     form(1);
-    GroupId group = placed.get(0);
+    GroupId group = placed.getFirst();
     FoundingId bootstrapId = cluster.leaderStatus(group).founding().founding();
     cluster.hosts.get(() -> admin().destroy(group, bootstrapId, List.of(Names.id(2))));
 
@@ -391,7 +391,7 @@ class PlacementReadinessTest {
     cluster.start(3);
     cluster.run(5);
     failsToOpen = (_, _) -> false;
-    return placed.get(0);
+    return placed.getFirst();
   }
 
   @Test

@@ -147,7 +147,7 @@ class PlacementTest {
 
   /** Creates a group, stops and renews n3, and moves the group to n1, n2 and n4. */
   private GroupId renewOnThirdHostAndMoveAway() throws IOException {
-    GroupId group = placed.get(0);
+    GroupId group = placed.getFirst();
     assertThat(create(group).problems()).isEmpty();
     cluster.hosts.write(group, "first");
     cluster.start(4);
@@ -189,7 +189,7 @@ class PlacementTest {
     Machine damaged = cluster.host(3);
     damaged.crash();
     Path data = cluster.hosts.directory(GROUP);
-    var entry = ByteKind.ENTRY.locate(damaged.disk, Layout.HOST_DIRECTORY, data, data).get(0);
+    var entry = ByteKind.ENTRY.locate(damaged.disk, Layout.HOST_DIRECTORY, data, data).getFirst();
     damaged.disk.fileAt(entry.file()).damage(entry.offset(), new byte[] {4}, true);
     if (rebuildsFirst) {
       startRebuilding(3);
@@ -216,7 +216,7 @@ class PlacementTest {
     Machine damaged = cluster.host(4);
     damaged.crash();
     Path data = cluster.hosts.directory(GROUP);
-    var entry = ByteKind.ENTRY.locate(damaged.disk, Layout.HOST_DIRECTORY, data, data).get(0);
+    var entry = ByteKind.ENTRY.locate(damaged.disk, Layout.HOST_DIRECTORY, data, data).getFirst();
     damaged.disk.fileAt(entry.file()).damage(entry.offset(), new byte[] {4}, true);
     startRebuilding(4);
     damaged.crash();
@@ -244,7 +244,7 @@ class PlacementTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void replicaWhoseAdditionWasOverwrittenIsAddedAgainOrDestroyed(boolean staysListed) {
-    GroupId group = placed.get(0);
+    GroupId group = placed.getFirst();
     assertThat(create(group).problems()).isEmpty();
     int leader = cluster.hosts.leader(group).slot;
     int[] followers = IntStream.range(0, 3).filter(slot -> slot != leader).toArray();
@@ -293,7 +293,7 @@ class PlacementTest {
 
   @Test
   void createNeedsEveryHostAndFindsAnExistingGroup() {
-    GroupId group = placed.get(0);
+    GroupId group = placed.getFirst();
     cluster.lists[2] = listOf(1, 2, 3, 4);
     cluster.run(2);
     assertThat(create(group).problems()).containsOnlyKeys(Names.id(2));
@@ -319,14 +319,14 @@ class PlacementTest {
     }
     cluster.start(1, 2, 3);
 
-    assertThat(create(placed.get(0)).problems().values())
+    assertThat(create(placed.getFirst()).problems().values())
         .hasSize(3)
         .allMatch(problem -> problem.contains("root group does not serve"));
   }
 
   @Test
   void groupThatTheApplicationOpensItselfIsNotTakenForLost() {
-    GroupId own = placed.get(0);
+    GroupId own = placed.getFirst();
     for (int host = 1; host <= 3; host++) {
       Machine machine = cluster.host(host);
       machine.attempt(machine.describe(machine.host(), own).directory(Path.of("/data/own"))::open);
@@ -342,7 +342,7 @@ class PlacementTest {
 
   @Test
   void leftoverOfADestroyedGroupNeitherSpreadsNorKeepsAHostUnready() {
-    GroupId group = placed.get(0);
+    GroupId group = placed.getFirst();
     assertThat(create(group).problems()).isEmpty();
     FoundingId id = cluster.leaderStatus(group).founding().founding();
     GroupAdmin admin = GroupAdmin.of(cluster.host(1).host(), Duration.ofSeconds(5));

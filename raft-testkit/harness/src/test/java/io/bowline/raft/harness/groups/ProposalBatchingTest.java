@@ -27,7 +27,7 @@ class ProposalBatchingTest {
   private static final Duration WRITE_INTERVAL = Duration.ofNanos(50_000);
 
   private final DamageCluster cluster = new DamageCluster(1, Layout.HOST_DIRECTORY, 3, GROUPS);
-  private final Machine leader = cluster.machines.get(0);
+  private final Machine leader = cluster.machines.getFirst();
   private final List<GroupId> groups = List.copyOf(cluster.groups.keySet());
   private final Map<GroupId, Integer> appends = new TreeMap<>();
   private final Map<GroupId, List<CompletableFuture<Outcome<Long>>>> writes = new TreeMap<>();

@@ -75,7 +75,7 @@ class ReadAppliedTest {
   @EnumSource
   void compactedEntryGivesAnEmptyReply(Layout layout) {
     cluster = new DamageCluster(1, layout, 3, 1).startAndFill();
-    Machine machine = cluster.machines.get(0);
+    Machine machine = cluster.machines.getFirst();
     cluster.get(machine.node(GROUP)::snapshot);
     cluster.simulation.run(Duration.ofSeconds(1));
     machine.start(); // empties the tail cache
@@ -109,7 +109,7 @@ class ReadAppliedTest {
   @Test
   void otherBootstrapIdIsRefused() {
     start();
-    Machine machine = cluster.machines.get(0);
+    Machine machine = cluster.machines.getFirst();
     FoundingId own = read(machine, 1).founding();
     FoundingId other = new FoundingId(1, 2);
 

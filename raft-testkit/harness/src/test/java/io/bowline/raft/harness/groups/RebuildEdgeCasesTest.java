@@ -52,7 +52,7 @@ class RebuildEdgeCasesTest {
   @Test
   void rebuildsIfTheFirstHeaderOfACompactedLogIsCorrupt() {
     DamageCluster cluster = start(Layout.GROUP_DIRECTORY);
-    Machine machine = cluster.machines.get(0);
+    Machine machine = cluster.machines.getFirst();
     machine.flip(ByteKind.ENTRY);
     cluster.await(
         "a repair compacts the log", () -> machine.host().scrubStatus().repairedFiles() > 0);
@@ -62,7 +62,7 @@ class RebuildEdgeCasesTest {
     Path log = cluster.directory(GROUP).resolve("log");
     List<String> segments =
         machine.disk.list(log).stream().filter(name -> name.endsWith(".log")).toList();
-    assertThat(segments.get(0)).doesNotEndWith("01.log");
+    assertThat(segments.getFirst()).doesNotEndWith("01.log");
 
     // If the snapshot reached a later segment with an intact header, the log would start there.
     segments.forEach(name -> flip(machine, log.resolve(name), 24));
@@ -73,9 +73,9 @@ class RebuildEdgeCasesTest {
   @Test
   void rebuildsIfTheReplicaIdOfAVoteRecordIsCorrupt() {
     DamageCluster cluster = start(Layout.HOST_DIRECTORY);
-    Machine machine = cluster.machines.get(0);
+    Machine machine = cluster.machines.getFirst();
     machine.crash();
-    ByteKind.Location term = machine.flip(ByteKind.TERM_AND_VOTE).get(0);
+    ByteKind.Location term = machine.flip(ByteKind.TERM_AND_VOTE).getFirst();
 
     flip(machine, term.file(), term.offset() - 1);
 
@@ -85,7 +85,7 @@ class RebuildEdgeCasesTest {
   @Test
   void rebuildsAgainIfTheNewFilesAreCorruptedBeforeAllReplicasExist() {
     DamageCluster cluster = start(Layout.HOST_DIRECTORY);
-    Machine machine = cluster.machines.get(0);
+    Machine machine = cluster.machines.getFirst();
     machine.crash();
     machine.flip(ByteKind.ENTRY);
     cluster.diskWrapper =
@@ -120,7 +120,7 @@ class RebuildEdgeCasesTest {
 
   /** Stops a host that also holds a group with voters on the given hosts, which no peer opens. */
   private static Machine stopWithUnknownGroup(DamageCluster cluster, List<Integer> slots) {
-    Machine machine = cluster.machines.get(0);
+    Machine machine = cluster.machines.getFirst();
     GroupId group = GroupId.of("unknown");
     cluster.groups.put(group, new ReferenceGroup(cluster.simulation, group, slots));
     machine.open();
@@ -162,7 +162,7 @@ class RebuildEdgeCasesTest {
   @Test
   void keepsASnapshotThatNoPeerAccountsFor() throws IOException {
     DamageCluster cluster = start(Layout.HOST_DIRECTORY);
-    Machine machine = cluster.machines.get(0);
+    Machine machine = cluster.machines.getFirst();
     machine.crash();
     Path snapshots = cluster.directory(GROUP).resolve("snapshots").resolve("ab".repeat(16));
     machine.disk.process().createDirectories(snapshots);
@@ -177,7 +177,7 @@ class RebuildEdgeCasesTest {
   void withoutAListOfReplicasKeepsTheOldFilesUnlessTheLogIsIntact(ByteKind damage, boolean isKept)
       throws IOException {
     DamageCluster cluster = start(Layout.HOST_DIRECTORY);
-    Machine machine = cluster.machines.get(0);
+    Machine machine = cluster.machines.getFirst();
     machine.crash();
     deleteReplicaList(cluster, machine);
     machine.flip(damage);
@@ -205,7 +205,7 @@ class RebuildEdgeCasesTest {
   @Test
   void rebuildsIfTheLogAndTheLatestNonceAreCorrupt() {
     DamageCluster cluster = start(Layout.HOST_DIRECTORY);
-    Machine machine = cluster.machines.get(0);
+    Machine machine = cluster.machines.getFirst();
     machine.crash();
 
     machine.flip(ByteKind.ENTRY);

@@ -136,7 +136,7 @@ class RebuildFromPeersTest {
     cluster.hostOptions = _ -> {};
 
     assertRefusedAndUnchanged(
-        cluster, damage(cluster.machines.get(0), ByteKind.ENTRY), "damaged-log.md");
+        cluster, damage(cluster.machines.getFirst(), ByteKind.ENTRY), "damaged-log.md");
   }
 
   @ParameterizedTest
@@ -180,14 +180,14 @@ class RebuildFromPeersTest {
     for (int voters = 1; voters <= 2; voters++) {
       DamageCluster cluster = cluster(3, layout, voters).startAndFill();
       assertRefusedAndUnchanged(
-          cluster, damage(cluster.machines.get(0), ByteKind.ENTRY), "three voters");
+          cluster, damage(cluster.machines.getFirst(), ByteKind.ENTRY), "three voters");
     }
   }
 
   @Test
   void keepsAHostDirectoryThatHoldsTheOnlyCopyOfAGroup() {
     DamageCluster cluster = cluster(4, Layout.HOST_DIRECTORY, 3).startAndFill();
-    Machine machine = cluster.machines.get(0);
+    Machine machine = cluster.machines.getFirst();
     GroupId local = GroupId.of("local");
     cluster.groups.put(local, new ReferenceGroup(cluster.simulation, local, List.of(0)));
     machine.open();
@@ -201,9 +201,9 @@ class RebuildFromPeersTest {
   @EnumSource
   void doesNotRebuildForAMissingSegmentOrAnEmptyDisk(Layout layout) throws IOException {
     DamageCluster cluster = cluster(5, layout, 3).startAndFill();
-    Machine machine = cluster.machines.get(0);
+    Machine machine = cluster.machines.getFirst();
     machine.crash();
-    machine.disk.process().delete(machine.flip(ByteKind.ENTRY).get(0).file());
+    machine.disk.process().delete(machine.flip(ByteKind.ENTRY).getFirst().file());
     assertRefusedAndUnchanged(cluster, machine, "missing");
 
     machine.crash();
@@ -215,7 +215,7 @@ class RebuildFromPeersTest {
   @EnumSource
   void doesNotRebuildIfTheSecondReadSucceeds(Layout layout) {
     DamageCluster cluster = cluster(6, layout, 3).startAndFill();
-    Machine machine = damage(cluster.machines.get(0), ByteKind.IDENTITY);
+    Machine machine = damage(cluster.machines.getFirst(), ByteKind.IDENTITY);
     cluster.diskWrapper =
         disk ->
             new ForwardingDisk(disk) {
@@ -249,14 +249,14 @@ class RebuildFromPeersTest {
               }
             };
 
-    assertRefusedAndUnchanged(cluster, cluster.machines.get(0), "Input/output error");
-    assertThat(cluster.machines.get(0).refusal).hasMessageNotContaining("rebuild");
+    assertRefusedAndUnchanged(cluster, cluster.machines.getFirst(), "Input/output error");
+    assertThat(cluster.machines.getFirst().refusal).hasMessageNotContaining("rebuild");
   }
 
   @Test
   void keepsTheOldFilesUntilEveryGroupIsReplaced() {
     DamageCluster cluster = cluster(8, Layout.HOST_DIRECTORY, 3).startAndFill();
-    Machine machine = damage(cluster.machines.get(0), ByteKind.ENTRY);
+    Machine machine = damage(cluster.machines.getFirst(), ByteKind.ENTRY);
     Map<Path, Integer> before = contents(machine, cluster.directory(GROUP));
     ReferenceGroup notOpened = Objects.requireNonNull(cluster.groups.remove(GroupId.of("g1")));
 
@@ -279,7 +279,7 @@ class RebuildFromPeersTest {
     for (int step = 1; crashed; step++) {
       DamageCluster cluster = new DamageCluster(9, layout, 3, 1);
       cluster.hostOptions = host -> host.rebuildFromPeers(Duration.ZERO);
-      Machine machine = damage(cluster.startAndFill().machines.get(0), ByteKind.ENTRY);
+      Machine machine = damage(cluster.startAndFill().machines.getFirst(), ByteKind.ENTRY);
       Map<Path, Integer> before = contents(machine, cluster.directory(GROUP));
       machine.start();
       cluster.simulation.run(Duration.ofSeconds(4));
@@ -309,7 +309,7 @@ class RebuildFromPeersTest {
   @EnumSource
   void rebuildsAgainIfTheNewFilesAreCorruptedButAtMostThreeTimes(Layout layout) {
     DamageCluster cluster = cluster(10, layout, 3).startAndFill();
-    Machine machine = cluster.machines.get(0);
+    Machine machine = cluster.machines.getFirst();
     for (int rebuild = 0; rebuild < 3; rebuild++) {
       restart(cluster, damage(machine, ByteKind.IDENTITY));
     }

@@ -40,7 +40,7 @@ class ReplaceHostTest {
   private static Machine wipeFirstHost(DamageCluster cluster) {
     cluster.machines.forEach(Machine::start);
     cluster.awaitHealthy();
-    Machine machine = cluster.machines.get(0);
+    Machine machine = cluster.machines.getFirst();
     machine.crash();
     machine.disk.replaceWith(SimulatedDisk.standalone(new Prng(1)));
     bootWithoutGroups(cluster, machine);
@@ -145,7 +145,7 @@ class ReplaceHostTest {
 
   @Test
   void rejectsInvalidArguments() {
-    Machine machine = new DamageCluster(5, Layout.HOST_DIRECTORY).machines.get(0);
+    Machine machine = new DamageCluster(5, Layout.HOST_DIRECTORY).machines.getFirst();
     machine.boot();
 
     assertThatThrownBy(() ->
@@ -229,7 +229,7 @@ class ReplaceHostTest {
     DamageCluster cluster = new DamageCluster(1, Layout.HOST_DIRECTORY, 3, 1);
     cluster.machines.forEach(Machine::start);
     cluster.awaitHealthy();
-    Machine machine = cluster.machines.get(0);
+    Machine machine = cluster.machines.getFirst();
     destroy(
         cluster, machine, GROUP, cluster.get(machine.node(GROUP)::status).founding().founding());
 

@@ -130,7 +130,7 @@ class RunningNodeRepairTest {
       DamageCluster cluster = new DamageCluster(++step, layout, 1, 2).startAndFill();
       writeLastEntry(cluster);
       Machine voter = cluster.leader(GROUP);
-      ByteKind.Location at = voter.flip(ByteKind.ENTRY).get(0);
+      ByteKind.Location at = voter.flip(ByteKind.ENTRY).getFirst();
       crashed = cutPowerDuringRepair(cluster, voter, step);
       var file = voter.disk.fileAt(at.file());
       if (file != null) {
@@ -283,7 +283,7 @@ class RunningNodeRepairTest {
     DamageCluster cluster = new DamageCluster(16, layout, 1, 2);
     Machine voter = cluster.startAndFill().leader(GROUP);
     awaitLastSave(cluster);
-    ByteKind.Location at = voter.flip(kind).get(0);
+    ByteKind.Location at = voter.flip(kind).getFirst();
     Objects.requireNonNull(voter.disk.fileAt(at.file())).makeUnreadable(at.offset());
 
     awaitRepairs(cluster, voter, 1);
@@ -309,7 +309,7 @@ class RunningNodeRepairTest {
   @Test
   void namesTheRemedyIfTheLeftoverOfADestroyedGroupBlocksTheRepair() {
     DamageCluster cluster = new DamageCluster(18, Layout.HOST_DIRECTORY).startAndFill();
-    Machine leftover = cluster.machines.get(0);
+    Machine leftover = cluster.machines.getFirst();
     leftover.crash();
     cluster.machines.subList(1, 3).forEach(machine -> destroy(cluster, machine));
     leftover.start();
@@ -424,7 +424,7 @@ class RunningNodeRepairTest {
     List<String> events = new ArrayList<>();
     cluster.simulation.run(() ->
         host.node(GROUP).admin().events(event -> events.add(event.kind() + " " + event.text())));
-    Path file = host.flip(ByteKind.ENTRY).get(0).file();
+    Path file = host.flip(ByteKind.ENTRY).getFirst().file();
     cluster.await(
         "the gauge rises",
         () -> metrics.values.getOrDefault("bowline.scrub.corrupt.files", 0L) == 1);

@@ -144,7 +144,7 @@ class StartingHostTest {
   private CompletableFuture<Outcome<Long>> submit(RaftClient<String, Long> client) {
     List<CompletableFuture<Outcome<Long>>> started = new ArrayList<>();
     cluster.hosts.simulation.run(() -> started.add(client.submit("early")));
-    return started.get(0);
+    return started.getFirst();
   }
 
   private void assertNotServed(GroupId group) {

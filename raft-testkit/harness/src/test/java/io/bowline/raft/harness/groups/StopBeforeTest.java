@@ -428,7 +428,7 @@ class StopBeforeTest {
   @Test
   void refusesAnEntryThatIsMissingOrApplied() throws IOException {
     start(Layout.GROUP_DIRECTORY, 1);
-    Machine only = cluster.machines.get(0);
+    Machine only = cluster.machines.getFirst();
     cluster.get(only.node(GROUP)::snapshot);
     proposePoison();
     stopAll();
@@ -447,7 +447,7 @@ class StopBeforeTest {
   @Test
   void listsDroppedMembershipChanges() throws IOException {
     start(Layout.GROUP_DIRECTORY, 1);
-    Machine only = cluster.machines.get(0);
+    Machine only = cluster.machines.getFirst();
     RaftNode<String, Long> node = only.node(GROUP);
     throwsOnPoison = false;
     long index = ((Outcome.Committed<Long>) cluster.get(() -> node.propose(POISON))).index();

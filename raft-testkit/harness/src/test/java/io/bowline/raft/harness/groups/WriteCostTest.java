@@ -147,10 +147,10 @@ class WriteCostTest {
     for (int i = 0; i < times; i++) {
       List<CompletableFuture<Outcome<Long>>> call = new ArrayList<>();
       cluster.simulation.run(() -> call.add(node.propose(command)));
-      while (!call.get(0).isDone()) {
+      while (!call.getFirst().isDone()) {
         cluster.simulation.run(STEP);
       }
-      assertThat(call.get(0).join()).isInstanceOf(Outcome.Committed.class);
+      assertThat(call.getFirst().join()).isInstanceOf(Outcome.Committed.class);
     }
   }
 
@@ -241,7 +241,7 @@ class WriteCostTest {
 
     write(23, "x");
 
-    assertThat(watch.get(0)).isDone();
+    assertThat(watch.getFirst()).isDone();
     assertThat(counter(follower).largestBatch).isLessThanOrEqualTo(2);
   }
 
@@ -254,7 +254,7 @@ class WriteCostTest {
     cluster.simulation.run(() -> status.add(follower.node(GROUP).status()));
     cluster.simulation.run(STEP);
 
-    assertThat(status.get(0)).isDone();
+    assertThat(status.getFirst()).isDone();
     assertThat(backlog()).isLessThanOrEqualTo(2);
   }
 

@@ -75,7 +75,7 @@ class FaultFreePhaseRunTest {
 
     assertThat(report.failure()).isNull();
     assertThat(recorder.begun).hasSize(1);
-    assertThat(recorder.begun.get(0)).isBetween(5_000_000_000L, 15_000_000_000L);
+    assertThat(recorder.begun.getFirst()).isBetween(5_000_000_000L, 15_000_000_000L);
     assertThat(recorder.ended).containsExactly(15_000_000_000L);
     assertThat(recorder.healthy).isTrue();
     assertThat(report.schedule().format()).endsWith("15s for 1s Crash node=n3\n");

@@ -32,7 +32,7 @@ class FaultScheduleTest {
             """);
 
     assertThat(schedule.strikes()).hasSize(2);
-    assertThat(schedule.strikes().get(0).atNanos()).isEqualTo(12_345_678_000L);
+    assertThat(schedule.strikes().getFirst().atNanos()).isEqualTo(12_345_678_000L);
     assertThat(schedule.format())
         .isEqualTo(
             """

@@ -286,7 +286,7 @@ class MutatedHistoriesSimTest {
       log.removeIf(seen -> seen.request().query());
       log.sort(Comparator.comparingLong(ObservedCall::index));
       // The indexes of an old cluster do not start at 1.
-      service.referenceLog().startAfter(log.isEmpty() ? 0 : log.get(0).index() - 1);
+      service.referenceLog().startAfter(log.isEmpty() ? 0 : log.getFirst().index() - 1);
       for (ObservedCall seen : log) {
         long serial = truth.indexOf(seen) + 1L;
         service

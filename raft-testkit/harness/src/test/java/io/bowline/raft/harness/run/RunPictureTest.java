@@ -97,6 +97,6 @@ class RunPictureTest {
         Pattern.compile("id=\"data\">(.*?)</script>", Pattern.DOTALL).matcher(picture.html("test"));
     List<String> found = data.results().map(result -> result.group(1)).toList();
     assertThat(found).hasSize(1);
-    return found.get(0);
+    return found.getFirst();
   }
 }

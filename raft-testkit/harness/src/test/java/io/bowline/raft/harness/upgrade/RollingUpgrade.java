@@ -76,7 +76,7 @@ final class RollingUpgrade {
   private void bootstrap() {
     cluster.members.addAll(cluster.machines.subList(0, UpgradableMachine.VOTERS));
     if (cluster.random.nextBoolean()) {
-      cluster.shuffledMembers().get(0).install(newApplication);
+      cluster.shuffledMembers().getFirst().install(newApplication);
     }
     cluster.members.forEach(UpgradableMachine::start);
     cluster.load.write();
@@ -132,7 +132,7 @@ final class RollingUpgrade {
 
     // Run for a random time, so that some seeds take a snapshot after the upgrade.
     cluster.run(cluster.random.nextLong(4_000));
-    UpgradableMachine lateRollback = cluster.shuffledMembers().get(0);
+    UpgradableMachine lateRollback = cluster.shuffledMembers().getFirst();
     restart(lateRollback, from);
     assertStopsUntilUpgraded(lateRollback, level, index, to);
     return index;
@@ -144,7 +144,7 @@ final class RollingUpgrade {
    */
   private void checkRollbackBeforeLevelIncrease(MemberChange raise, Release from, Release to) {
     cluster.run(3_000);
-    UpgradableMachine one = cluster.shuffledMembers().get(0);
+    UpgradableMachine one = cluster.shuffledMembers().getFirst();
     cluster.restartWithRelease(one, from);
     cluster.assertRefusedAsTooOld(raise, List.of(one));
     cluster.restartWithRelease(one, to);

@@ -89,7 +89,7 @@ final class UpgradeCluster {
 
   UpgradableMachine leader() {
     await("there is exactly one leader", () -> leaders().size() == 1);
-    return leaders().get(0);
+    return leaders().getFirst();
   }
 
   private List<UpgradableMachine> leaders() {
@@ -144,7 +144,7 @@ final class UpgradeCluster {
 
   MembershipOutcome awaitOutcome(List<MembershipOutcome> pending) {
     await("the membership change completes", () -> !pending.isEmpty());
-    return pending.get(0);
+    return pending.getFirst();
   }
 
   /** Submits a change to the current leader, retrying after transient refusals. */

@@ -122,7 +122,7 @@ public final class MembershipChangeChecks {
             members.bootstrapRecord(),
             "a membership entry was written before bootstrap completed"));
     chain.forEach(at -> earlier.add(at.membership()));
-    Membership before = earlier.get(earlier.size() - 1);
+    Membership before = earlier.getLast();
     String wrong =
         MembershipTransitionRules.findViolation(
             earlier, entry.id().index(), entry.membership(), isAutopilot);
@@ -130,7 +130,7 @@ public final class MembershipChangeChecks {
       throw simulation.failure("LEGAL_CHANGE", wrong + ": " + entry + " follows " + before);
     }
     if (before.isJoint()) {
-      EntryId joint = chain.get(chain.size() - 1).id();
+      EntryId joint = chain.getLast().id();
       requestsByEntry.put(entry.id(), requestsByEntry.getOrDefault(joint, List.of()));
       simulation
           .marks()
@@ -176,7 +176,7 @@ public final class MembershipChangeChecks {
     }
     requestsByEntry.put(entry.id(), current);
     if (current.size() == 1 && entry.membership().isJoint()) {
-      current.get(0).decided();
+      current.getFirst().decided();
     }
     if (entry.membership().isJoint()
         && current.stream().noneMatch(RequestedMembershipChange::isForced)) {

@@ -36,7 +36,7 @@ public final class MembershipTransitionRules {
    */
   public static @Nullable String findViolation(
       List<Membership> earlier, long index, Membership after, boolean mayDrop) {
-    Membership before = earlier.get(earlier.size() - 1);
+    Membership before = earlier.getLast();
     String violation =
         before.isJoint() ? checkAfterJoint(before, after) : checkAfterStable(before, after);
     // The checks above let only a learner leave a membership that is not joint.

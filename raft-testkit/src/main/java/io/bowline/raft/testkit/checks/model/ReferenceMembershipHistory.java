@@ -68,7 +68,7 @@ public final class ReferenceMembershipHistory {
 
   /** Returns the group's initial membership, or null if no replica has completed bootstrap yet. */
   public @Nullable Membership bootstrapRecord() {
-    return history.isEmpty() ? null : history.get(0).membership();
+    return history.isEmpty() ? null : history.getFirst().membership();
   }
 
   /** Records a membership entry that a node sent or wrote. */
@@ -87,7 +87,7 @@ public final class ReferenceMembershipHistory {
 
   /** Returns the latest committed membership, or null before bootstrap. */
   public @Nullable Membership committed() {
-    return history.isEmpty() ? null : history.get(history.size() - 1).membership();
+    return history.isEmpty() ? null : history.getLast().membership();
   }
 
   /** Returns the latest committed group settings, or {@code initial} before bootstrap. */

@@ -137,7 +137,7 @@ public final class SessionModel {
       }
     }
     boolean isFull = sessions.size() >= settings.maxSessions();
-    if (!isFull || time - sessions.get(0).lastUsed >= MIN_IDLE_BEFORE_EVICTION_NANOS) {
+    if (!isFull || time - sessions.getFirst().lastUsed >= MIN_IDLE_BEFORE_EVICTION_NANOS) {
       sessions.add(new Session(index, key, time));
       evictOldest();
     }
@@ -173,7 +173,7 @@ public final class SessionModel {
 
   private void evictOldest() {
     while (sessions.size() > settings.maxSessions()) {
-      sessions.remove(0);
+      sessions.removeFirst();
     }
   }
 

@@ -82,7 +82,7 @@ final class SnapshotChecks {
   private void requireNoGap(RaftStorage storage, long before) {
     List<EntryId> kept = retainedSnapshots(storage);
     protocol.retainedLogs().setCompactedIndex(slot, before);
-    boolean joins = before == 0 || (!kept.isEmpty() && kept.get(0).index() >= before);
+    boolean joins = before == 0 || (!kept.isEmpty() && kept.getFirst().index() >= before);
     if (!joins && !mayHaveLostSnapshots()) {
       throw protocol.fail(
           "SNAPSHOT_JOINS_LOG",
@@ -115,7 +115,7 @@ final class SnapshotChecks {
     marks.hitIf(now > before, SnapshotCoverage.LOG_COMPACTED);
     protocol.retainedLogs().setCompactedIndex(slot, now);
     List<EntryId> kept = retainedSnapshots(storage);
-    long oldest = kept.isEmpty() ? 0 : kept.get(kept.size() - 1).index();
+    long oldest = kept.isEmpty() ? 0 : kept.getLast().index();
     if (now > before && now > oldest) {
       throw protocol.fail(
           "LOG_REACHES_BACK",

@@ -61,7 +61,7 @@ public final class SyncedPositionChecks {
     if (files == null
         || !files.marks().isRestoring()
         || full.isEmpty()
-        || full.get(0).index() < compacted) {
+        || full.getFirst().index() < compacted) {
       throw protocol.fail(
           "REPLACEMENT_FIRST",
           slot,
@@ -76,7 +76,7 @@ public final class SyncedPositionChecks {
   /** Returns the highest index that the node could rebuild its state at after a power cut. */
   private long durableStateIndex() {
     List<EntryId> full = files == null ? List.of() : files.keptFull();
-    return Math.max(synced, full.isEmpty() ? 0 : full.get(0).index());
+    return Math.max(synced, full.isEmpty() ? 0 : full.getFirst().index());
   }
 
   void checkCompaction(long upTo, boolean mayHaveLostSnapshots) {

@@ -47,7 +47,7 @@ final class SimulatedDiskMedium implements StorageMedium {
 
   /** Returns the disk view of the most recently started process. */
   CrashingDisk current() {
-    return liveProcesses.get(liveProcesses.size() - 1);
+    return liveProcesses.getLast();
   }
 
   void setFull(boolean isFull) {

@@ -341,7 +341,7 @@ abstract class StorageContract {
         EntryBatch batch = storage.storage().read(Math.max(1, seen - 3), 4_000);
         for (EncodedEntry entry : TestEntries.of(batch)) {
           EntryBatch expected = TestEntries.commands(entry.id().index(), 1, 1, 500);
-          assertEquals(TestEntries.of(expected).get(0), entry);
+          assertEquals(TestEntries.of(expected).getFirst(), entry);
         }
         assertFalse(batch.isEmpty(), "entry " + seen + " was readable earlier but is now missing");
         seen = (int) Math.max(seen, batch.lastIndex());

@@ -195,7 +195,7 @@ final class StorageHistory {
   /** Commits and publishes a snapshot at {@code index}, and compacts up to it or less far. */
   private void compact(long index, boolean crashes) throws IOException {
     log.commit(index);
-    if (index > (snapshots.isEmpty() ? 0 : snapshots.get(snapshots.size() - 1).last().index())) {
+    if (index > (snapshots.isEmpty() ? 0 : snapshots.getLast().last().index())) {
       publish(log.idAt(index), log.timeAt(index));
     }
     long upTo = random.nextBoolean() ? index : index - random.nextInt(20);
@@ -274,7 +274,7 @@ final class StorageHistory {
     if (snapshots.isEmpty()) {
       return;
     }
-    SnapshotMeta oldest = snapshots.get(0);
+    SnapshotMeta oldest = snapshots.getFirst();
     steps.add("lose the snapshots after " + oldest.last());
     driver.snapshots().discardFull(Long.MAX_VALUE);
     driver.publishSnapshot(oldest.last(), oldest.replicatedTime());
@@ -311,7 +311,7 @@ final class StorageHistory {
     assertEquals(fixture.model().ballot(), storage().ballot(), "ballot()");
     log.assertMatchesReopened(driver);
     if (!snapshots.isEmpty()) {
-      driver.assertNewestSnapshotIs(snapshots.get(snapshots.size() - 1));
+      driver.assertNewestSnapshotIs(snapshots.getLast());
     }
   }
 }

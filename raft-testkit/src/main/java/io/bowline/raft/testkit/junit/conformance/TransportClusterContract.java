@@ -162,7 +162,7 @@ abstract class TransportClusterContract extends TransportHostMessageContract {
     private void inject(Fault fault, NodeId host) throws IOException, RaftException {
       Cable cable = cluster.cable(host);
       // Only the streams that others dial pass a host's cable, so a stall needs another leader.
-      NodeId other = shuffled(HOSTS).stream().filter(id -> !id.equals(host)).toList().get(0);
+      NodeId other = shuffled(HOSTS).stream().filter(id -> !id.equals(host)).toList().getFirst();
       switch (fault) {
         case STALL_FROM_FIRST_BYTE -> {
           cable.holdAfter(0);

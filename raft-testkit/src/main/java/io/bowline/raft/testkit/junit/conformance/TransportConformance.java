@@ -202,7 +202,7 @@ public abstract class TransportConformance extends TransportClusterContract {
 
   private static boolean lastConnected(TransportTestHost host, TransportTestHost other) {
     List<Peer> all = host.connected();
-    return !all.isEmpty() && all.get(all.size() - 1).equals(other.peer(TransportTestHost.GROUP));
+    return !all.isEmpty() && all.getLast().equals(other.peer(TransportTestHost.GROUP));
   }
 
   @Test

@@ -105,7 +105,7 @@ abstract class TransportDeliveryContract extends TransportEncodingContract {
     awaitUntil("the transport accepts an entry of 64 MiB", () -> n1.send(n2, append(n1, entry)));
 
     awaitUntil("the entry of 64 MiB arrives", recoveryTimeout(), () -> !batches(n2).isEmpty());
-    assertEquals(entry.byteLength(), batches(n2).get(0).byteLength());
+    assertEquals(entry.byteLength(), batches(n2).getFirst().byteLength());
   }
 
   @Test

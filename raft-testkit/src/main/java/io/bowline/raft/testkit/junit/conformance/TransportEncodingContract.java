@@ -73,7 +73,7 @@ abstract class TransportEncodingContract extends TransportTestBase {
       TransportTestHost to = isFromInitiator ? n2 : n1;
       int before = handshakes(to).size();
 
-      (isFromInitiator ? initiator : handshakes(n2).get(0).link()).sendHandshake(sent);
+      (isFromInitiator ? initiator : handshakes(n2).getFirst().link()).sendHandshake(sent);
 
       assertEquals(sent, awaitNext(() -> handshakes(to), before, sent).message());
     }

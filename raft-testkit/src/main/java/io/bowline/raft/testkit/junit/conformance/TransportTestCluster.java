@@ -132,7 +132,8 @@ final class TransportTestCluster implements AutoCloseable {
   }
 
   void closeReplica(NodeId id, GroupId group) {
-    Replica replica = replicas(group).stream().filter(one -> one.id().equals(id)).toList().get(0);
+    Replica replica =
+        replicas(group).stream().filter(one -> one.id().equals(id)).toList().getFirst();
     replicas.remove(replica);
     replica.node().close();
   }

@@ -181,7 +181,7 @@ final class TransportTestLoad implements AutoCloseable {
         node -> {
           byte[] command = nextPayload();
           attempts.add(track(Kind.PROPOSAL, group, command, node.propose(command)));
-          return attempts.get(attempts.size() - 1);
+          return attempts.getLast();
         },
         () -> attempts.stream().anyMatch(one -> one.getNow(null) instanceof Outcome.Committed));
     for (Replica replica : cluster.replicas(group)) {
@@ -201,7 +201,7 @@ final class TransportTestLoad implements AutoCloseable {
     cluster.awaitUntil(
         "the replicas of group " + group + " are equal",
         () -> replicas.stream().map(one -> one.ledger().checksums()).distinct().count() == 1);
-    List<Long> applied = replicas.get(0).ledger().checksums();
+    List<Long> applied = replicas.getFirst().ledger().checksums();
     Set<Long> distinct = new HashSet<>(applied);
     assertEquals(distinct.size(), applied.size(), "a command was applied twice");
     for (Acknowledgement one : acknowledged) {

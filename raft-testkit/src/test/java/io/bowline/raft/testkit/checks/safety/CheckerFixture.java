@@ -308,15 +308,15 @@ public final class CheckerFixture {
 
     /** Completes only the oldest blocked fsync. */
     void releaseOneFsync() {
-      pendingFsyncs.remove(0).run();
-      pendingFsyncs.remove(0).run();
+      pendingFsyncs.removeFirst().run();
+      pendingFsyncs.removeFirst().run();
     }
 
     /** Completes all blocked fsyncs and stops blocking. */
     void releaseFsyncs() {
       fsyncsBlocked = false;
       while (!pendingFsyncs.isEmpty()) {
-        pendingFsyncs.remove(0).run();
+        pendingFsyncs.removeFirst().run();
       }
     }
 

@@ -129,8 +129,8 @@ final class CrashUnsafeStorages {
       RaftStorage storage = open();
       List<EntryBatch> all = entries(storage);
       Ballot ballot = storage.ballot();
-      while (!all.isEmpty() && all.get(all.size() - 1).byteLength() < SMALL) {
-        all.remove(all.size() - 1);
+      while (!all.isEmpty() && all.getLast().byteLength() < SMALL) {
+        all.removeLast();
       }
       rebuild(all, ballot);
     }
@@ -161,7 +161,7 @@ final class CrashUnsafeStorages {
         @Override
         public void append(List<EntryBatch> batches, long commitIndex, Completion done) {
           try {
-            EntryBatch suffix = super.read(batches.get(0).lastIndex() + 1, 1 << 20);
+            EntryBatch suffix = super.read(batches.getFirst().lastIndex() + 1, 1 << 20);
             old = suffix.isEmpty() ? old : suffix;
           } catch (StorageException e) {
             throw new AssertionError(e);
@@ -257,7 +257,7 @@ final class CrashUnsafeStorages {
       if (cached) {
         RaftStorage storage = open();
         List<EntryBatch> all = entries(storage);
-        EntryBatch last = all.remove(all.size() - 1);
+        EntryBatch last = all.removeLast();
         all.add(
             TestEntries.one(last.lastIndex(), last.last().term(), EntryType.NO_OP, new byte[0]));
         rebuild(all, storage.ballot());

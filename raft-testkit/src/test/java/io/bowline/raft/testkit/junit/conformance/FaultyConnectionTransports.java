@@ -315,7 +315,7 @@ final class FaultyConnectionTransports {
 
     @Override
     String chooseAddress(List<String> addresses, int attempt) {
-      return addresses.get(0);
+      return addresses.getFirst();
     }
   }
 }

@@ -141,10 +141,10 @@ final class FaultyDiskStorages {
       EntryId last = super.log().last();
       if (super.report().tornBytes() == 0
           || inFlight.isEmpty()
-          || inFlight.get(0).firstIndex() != last.index() + 1) {
+          || inFlight.getFirst().firstIndex() != last.index() + 1) {
         return EntryBatch.EMPTY;
       }
-      EntryBatch cut = inFlight.get(0);
+      EntryBatch cut = inFlight.getFirst();
       byte[] some = TestEntries.payload(cut.firstIndex(), cut.last().term(), 7);
       EntryBatch found =
           TestEntries.one(cut.firstIndex(), cut.last().term(), EntryType.COMMAND, some);

@@ -408,7 +408,7 @@ final class FaultyMemoryStorages {
       return new ForwardingStorage(storage) {
         @Override
         public void append(List<EntryBatch> batches, long commitIndex, Completion done) {
-          EntryBatch first = batches.get(0);
+          EntryBatch first = batches.getFirst();
           EntryBatch suffix = EntryBatch.EMPTY;
           try {
             if (!super.read(first.firstIndex(), 1).isEmpty() && --left == 0) {
@@ -420,7 +420,7 @@ final class FaultyMemoryStorages {
             return;
           }
           super.append(batches, commitIndex, done);
-          long last = batches.get(batches.size() - 1).lastIndex();
+          long last = batches.getLast().lastIndex();
           if (!suffix.isEmpty() && suffix.lastIndex() > last) {
             super.append(List.of(suffix.range(last + 1, suffix.lastIndex())), commitIndex, _ -> {});
           }

@@ -86,7 +86,7 @@ class TransportSamplesTest {
       }
     } else if (type == List.class) {
       List<?> elements = values.stream().flatMap(list -> ((List<?>) list).stream()).toList();
-      gaps.addAll(gaps(path, elements.get(0).getClass(), elements));
+      gaps.addAll(gaps(path, elements.getFirst().getClass(), elements));
     } else if (type.isRecord() && type != Membership.class) { // Membership encodes itself.
       for (RecordComponent field : type.getRecordComponents()) {
         List<@Nullable Object> ofField = new ArrayList<>();

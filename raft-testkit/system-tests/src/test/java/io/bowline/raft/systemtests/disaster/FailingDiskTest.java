@@ -86,7 +86,7 @@ class FailingDiskTest {
   void errorThatDoesNotRecurFailsTheReport(Layout layout) throws Exception {
     writeHistory(layout);
     List<Path> segments = FileTrees.files(log, ".log");
-    Disk disk = new BadSectorDisk(segments.get(0), 0, 1);
+    Disk disk = new BadSectorDisk(segments.getFirst(), 0, 1);
 
     assertThatIOException().isThrownBy(() -> lastIndexes(disk)).withMessageContainingAll(ADVICE);
     assertThat(lastIndexes(disk)).isEqualTo(lastIndexes(new FileDisk()));

@@ -227,7 +227,7 @@ class FixedDisastersTest {
     Damage damage = stopAll(Stop.GRACEFUL);
     damage.delete(Path.of("n1"));
     Plan plan = new Operator(damage, "n1").prepare(Set.of());
-    List<Source> backups = plan.reports().get(0).sources();
+    List<Source> backups = plan.reports().getFirst().sources();
     assumeTrue(backups.get(0).last().equals(backups.get(1).last()), "an unplanned election");
     Files.copy(Path.of(backups.get(1).path()), Path.of(backups.get(0).path()), REPLACE_EXISTING);
     DisasterRecovery recovery =

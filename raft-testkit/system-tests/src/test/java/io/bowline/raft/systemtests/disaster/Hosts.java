@@ -118,7 +118,7 @@ final class Hosts implements AutoCloseable {
           .problems()
           .forEach((group, why) -> refusals.add(directory.log() + ", " + group + ": " + why));
     } else if (Files.exists(log.resolve("identity"))) {
-      describe(directory.node(), directory.groups().get(0)).resume();
+      describe(directory.node(), directory.groups().getFirst()).resume();
     }
   }
 

@@ -119,7 +119,7 @@ final class Operator {
           archives,
           ClusterId.of(Topology.CLUSTER),
           NodeId.of(directory.node()),
-          directory.isShared() ? null : GroupId.of(directory.groups().get(0)),
+          directory.isShared() ? null : GroupId.of(directory.groups().getFirst()),
           topology.address(directory.node()));
     }
   }
@@ -133,7 +133,7 @@ final class Operator {
       Files.createDirectories(root.resolve(directory.service("")));
       return root.resolve(directory.database("{group}")).toString();
     }
-    Path database = root.resolve(directory.database(directory.groups().get(0)));
+    Path database = root.resolve(directory.database(directory.groups().getFirst()));
     return Files.createDirectories(database).toString();
   }
 

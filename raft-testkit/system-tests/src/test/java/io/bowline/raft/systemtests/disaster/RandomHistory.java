@@ -75,7 +75,7 @@ final class RandomHistory {
       swapVoter(group);
     } else if (roll < 89) {
       if (!stopped.isEmpty()) {
-        writer.start(stopped.remove(0));
+        writer.start(stopped.removeFirst());
       }
     } else {
       List<String> spare =

@@ -100,7 +100,7 @@ final class StoredReplica {
             new Snapshot(
                 root.relativize(file), Long.parseLong(name[0]), Long.parseLong(name[1]), isFull));
       }
-      byGroup.put(directory.isShared() ? replica.group : directory.groups().get(0), replica);
+      byGroup.put(directory.isShared() ? replica.group : directory.groups().getFirst(), replica);
     }
     byGroup.keySet().retainAll(directory.groups());
     return byGroup;

@@ -98,13 +98,13 @@ public record DamagedLogInventory(
       try (DiskFile file = disk.open(log.resolve(SegmentFiles.name(number)))) {
         SegmentHeader header = SegmentHeader.read(file);
         if (header != null && header.number() == number) {
-          long newest = numbers.get(numbers.size() - 1);
+          long newest = numbers.getLast();
           return new SharedLogManifest(
               cluster,
               node,
               header.directory(),
               Identity.Starts.first(0),
-              numbers.get(0),
+              numbers.getFirst(),
               newest,
               0);
         }

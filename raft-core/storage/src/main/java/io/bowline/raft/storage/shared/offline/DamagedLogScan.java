@@ -64,8 +64,8 @@ final class DamagedLogScan {
     List<SegmentHeader> headers = headers();
     boolean hasManifest = manifest.newestSegment() > 0;
     if (!headers.isEmpty()
-        && (!hasManifest || headers.get(0).number() == manifest.firstSegment())) {
-      nextBlock = headers.get(0).firstBlock();
+        && (!hasManifest || headers.getFirst().number() == manifest.firstSegment())) {
+      nextBlock = headers.getFirst().firstBlock();
     }
     long newest = 0;
     for (int i = 0; i < headers.size(); i++) {

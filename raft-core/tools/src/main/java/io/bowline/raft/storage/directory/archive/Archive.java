@@ -244,15 +244,13 @@ public final class Archive {
 
   /** Returns the date at which this folder began. Without a manifest, pruning advances it. */
   public Instant firstDate() {
-    long oldest = segments.isEmpty() ? 0 : segments.get(0).from();
+    long oldest = segments.isEmpty() ? 0 : segments.getFirst().from();
     return Instant.ofEpochMilli(manifest == null ? oldest : manifest.created());
   }
 
   /** Returns the date of the last record. */
   public Instant lastDate() {
-    return segments.isEmpty()
-        ? firstDate()
-        : Instant.ofEpochMilli(segments.get(segments.size() - 1).until());
+    return segments.isEmpty() ? firstDate() : Instant.ofEpochMilli(segments.getLast().until());
   }
 
   @Nullable FolderManifest manifest() {
@@ -298,7 +296,7 @@ public final class Archive {
 
   /** Returns whether the manifest names a later segment than the folder has. */
   public boolean hasLostItsEnd() {
-    long last = segments.isEmpty() ? 0 : segments.get(segments.size() - 1).number();
+    long last = segments.isEmpty() ? 0 : segments.getLast().number();
     return manifest != null && last < manifest.lastSegment();
   }
 
@@ -346,7 +344,7 @@ public final class Archive {
 
   /** Returns the term of the first backup, or 0 if there was none. */
   long firstTerm() {
-    long oldest = backups.isEmpty() ? 0 : backups.get(0).last().term();
+    long oldest = backups.isEmpty() ? 0 : backups.getFirst().last().term();
     return manifest == null || manifest.firstTerm() == 0 ? oldest : manifest.firstTerm();
   }
 
@@ -413,7 +411,7 @@ public final class Archive {
 
   /** Returns the highest index that any file names, even a corrupt one or one after a gap. */
   public long lastIndex() {
-    long lastBackup = backups.isEmpty() ? 0 : backups.get(backups.size() - 1).last().index();
+    long lastBackup = backups.isEmpty() ? 0 : backups.getLast().last().index();
     return segments.stream().mapToLong(ArchiveSegment::last).reduce(lastBackup, Math::max);
   }
 

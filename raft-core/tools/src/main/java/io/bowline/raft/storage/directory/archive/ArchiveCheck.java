@@ -78,7 +78,7 @@ public final class ArchiveCheck {
         .filter(now.minus(keep)::isBefore)
         .map(from ->
             "the archive of group %s begins at %s, and so is younger than its retention of %s. If it should be older, check that the right volume is mounted"
-                .formatted(folders.get(0).group(), from, ArchivePolicy.withRemedy(keep)));
+                .formatted(folders.getFirst().group(), from, ArchivePolicy.withRemedy(keep)));
   }
 
   /** Returns the time until which a folder was in use. */
@@ -105,7 +105,7 @@ public final class ArchiveCheck {
   }
 
   private void checkCurrent(Archive folder, Duration maxAge) {
-    Instant until = folder.ranges().get(folder.ranges().size() - 1).until();
+    Instant until = folder.ranges().getLast().until();
     // A date in the future would hide a stopped archiver.
     Duration age = Duration.between(until, now).abs();
     if (folder.hasDiverged()) {
@@ -117,7 +117,7 @@ public final class ArchiveCheck {
               .formatted(until, age.toSeconds(), until.isAfter(now) ? "in the future" : "ago"));
     }
     FolderManifest manifest = folder.manifest();
-    Instant backup = folder.backups().get(folder.backups().size() - 1).date();
+    Instant backup = folder.backups().getLast().date();
     if (manifest != null && backup.plus(manifest.backupEvery().multipliedBy(2)).isBefore(now)) {
       fail(
           folder,

@@ -33,7 +33,7 @@ public final class ArchiveSearch {
    * @throws StorageException if there is no such folder; the message lists them all
    */
   public static Archive currentHistory(List<Archive> archives) throws IOException {
-    Archive newest = archives.get(archives.size() - 1);
+    Archive newest = archives.getLast();
     for (Archive other : archives.subList(0, archives.size() - 1)) {
       // A mistaken bootstrap can overtake a stable group's term, but it has a shorter log. A rewind
       // skips far more terms, and a recovery continues the log.
@@ -61,8 +61,7 @@ public final class ArchiveSearch {
     List<String> folders = new ArrayList<>();
     for (Archive archive : archives) {
       List<ArchivedBackup> backups = archive.backups();
-      long backupBytes =
-          backups.isEmpty() ? 0 : archive.files().size(backups.get(backups.size() - 1).file());
+      long backupBytes = backups.isEmpty() ? 0 : archive.files().size(backups.getLast().file());
       folders.add(
           "%s (cluster %s, from %s until %s, last backup %d bytes, log %d bytes)"
               .formatted(
@@ -75,7 +74,7 @@ public final class ArchiveSearch {
     }
     return new StorageException(
         "group %s has several histories. To restore it, give one of these folders: %s"
-            .formatted(archives.get(0).group(), String.join("; ", folders)));
+            .formatted(archives.getFirst().group(), String.join("; ", folders)));
   }
 
   /** Chooses the last entry that was applied by the given time, in the archives of one group. */
@@ -178,6 +177,6 @@ public final class ArchiveSearch {
                   .toList()
               + ": give one folder, or an entry instead of a time");
     }
-    return matches.get(0);
+    return matches.getFirst();
   }
 }

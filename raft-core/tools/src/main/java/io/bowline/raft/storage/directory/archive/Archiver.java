@@ -330,7 +330,7 @@ public final class Archiver implements Closeable {
     // A folder with backups inherits nothing, because it may have been kept for longer.
     Duration before = stored != null ? stored.keep() : backups.isEmpty() ? inheritedKeep() : null;
     Duration keep = policy.chooseKeep(before, archive, Instant.ofEpochMilli(now));
-    long created = backups.isEmpty() ? now : backups.get(0).date().toEpochMilli();
+    long created = backups.isEmpty() ? now : backups.getFirst().date().toEpochMilli();
     FolderManifest manifest =
         stored != null
             ? stored.withPolicy(keep, policy.backupEvery(), now)

@@ -57,7 +57,7 @@ final class LockedFolder {
     completeUntil = archive.lastDate().toEpochMilli();
     lastEntry = archive.lastEntry();
     if (!archive.backups().isEmpty()) {
-      ArchivedBackup newest = archive.backups().get(archive.backups().size() - 1);
+      ArchivedBackup newest = archive.backups().getLast();
       newestBackup = newest;
       bytesSinceBackup = archive.segmentBytes(newest.last().index() + 1, Long.MAX_VALUE);
       try {

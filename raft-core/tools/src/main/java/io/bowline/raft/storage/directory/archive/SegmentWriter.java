@@ -59,7 +59,7 @@ final class SegmentWriter {
     ArchiveSegment extent = content.extent();
     if (extent != null) {
       // After a failed fsync, the page cache can hold bytes that no later fsync would write.
-      ArchiveRecord last = content.records().get(content.records().size() - 1);
+      ArchiveRecord last = content.records().getLast();
       write(file, last, (int) extent.bytes() - last.bytes(), folder.size(file));
       WholeFile.publish(disk, file, folder.sealedFile(extent));
     } else if (content.corrupt()) {
@@ -93,7 +93,7 @@ final class SegmentWriter {
   /** Reads the last intact record of a folder that has just been opened. */
   @Nullable ArchiveRecord readLastRecord() throws IOException {
     List<ArchiveRecord> records = tail == null ? List.of() : folder.readSealed(tail).records();
-    return records.isEmpty() ? null : records.get(records.size() - 1);
+    return records.isEmpty() ? null : records.getLast();
   }
 
   /**

@@ -22,12 +22,12 @@ public record Entries(List<EntryId> terms, EntryId committed, long seenIndex, lo
   }
 
   public EntryId last() {
-    return terms.get(terms.size() - 1);
+    return terms.getLast();
   }
 
   /** Returns whether these entries contain the given one, or begin directly after it. */
   boolean continues(EntryId entry) {
-    return entry.index() >= terms.get(0).index()
+    return entry.index() >= terms.getFirst().index()
         && terms.stream()
             .filter(end -> end.index() >= entry.index())
             .limit(1)
@@ -36,7 +36,7 @@ public record Entries(List<EntryId> terms, EntryId committed, long seenIndex, lo
 
   /** Returns whether these entries contain the given one. */
   boolean contains(EntryId entry) {
-    return entry.index() > terms.get(0).index() && continues(entry);
+    return entry.index() > terms.getFirst().index() && continues(entry);
   }
 
   /** Returns the entry before one that these entries contain. */
@@ -61,7 +61,7 @@ public record Entries(List<EntryId> terms, EntryId committed, long seenIndex, lo
 
   /** Like {@link #continues}, but also accepts a committed entry that has been compacted. */
   boolean includes(EntryId entry) {
-    EntryId first = terms.get(0);
+    EntryId first = terms.getFirst();
     return entry.index() < first.index() ? entry.term() <= first.term() : continues(entry);
   }
 }

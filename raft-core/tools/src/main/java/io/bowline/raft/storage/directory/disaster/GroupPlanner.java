@@ -322,7 +322,7 @@ final class GroupPlanner {
    * @param all every source of the group
    */
   static Decision skip(List<Source> all, Startup startup, Findings findings) {
-    GroupId group = all.get(0).group();
+    GroupId group = all.getFirst().group();
     // A database without a log may belong to a directory that has no report.
     List<Directory> corrupt =
         all.stream()

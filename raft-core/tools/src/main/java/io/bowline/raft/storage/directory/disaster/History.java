@@ -35,7 +35,7 @@ record History(
   /** Chooses the history that served last, or refuses if the files do not show it. */
   static History choose(
       List<Source> all, List<Replacement> replacements, Choices choices, Findings findings) {
-    GroupId group = all.get(0).group();
+    GroupId group = all.getFirst().group();
     EntryId stopBefore = choices.stopBefore();
     if (stopBefore != null && isLeftBehind(stopBefore, all, replacements)) {
       findings.refuse(
@@ -56,7 +56,7 @@ record History(
               .formatted(group, known.stream().map(id -> id + " in " + withId(id, all)).toList()));
       return new History(group, null, List.of(), all, replacements);
     }
-    FoundingId id = known.isEmpty() ? null : candidates.get(0);
+    FoundingId id = known.isEmpty() ? null : candidates.getFirst();
     List<Source> own = withId(id, all);
     List<Source> sources =
         all.stream()

@@ -84,7 +84,7 @@ final class LossCheck {
       return "Look for a backup or an archive, and report again";
     }
     return "That log needs a database, backup or archive that has reached index %d. Look for one, check the --database of %s's report, and report again"
-        .formatted(unused.entries().terms().get(0).index(), unused.node());
+        .formatted(unused.entries().terms().getFirst().index(), unused.node());
   }
 
   /** A group that was restored from a backup has another bootstrap ID than that backup. */
@@ -128,7 +128,7 @@ final class LossCheck {
           && entries.committed().index() > common
           && !end.entries().includes(entries.committed())) {
         // A compacted source does not show where the two part.
-        boolean isProven = entries.terms().get(0).index() <= common + 1;
+        boolean isProven = entries.terms().getFirst().index() <= common + 1;
         findings.warn(
             group,
             "applies the entries %d to %d, although the old group %s overwritten them, as %s shows"

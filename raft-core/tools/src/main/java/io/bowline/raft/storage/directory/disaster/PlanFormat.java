@@ -58,7 +58,7 @@ public final class PlanFormat {
     List<String> lines = all.stream().filter(line -> !line.startsWith(COMMENT)).toList();
     Plan plan;
     try {
-      plan = DisasterPlanner.plan(parseReports(lines), parseChoices(new Fields(lines.get(0))));
+      plan = DisasterPlanner.plan(parseReports(lines), parseChoices(new Fields(lines.getFirst())));
     } catch (RuntimeException e) {
       throw new IllegalArgumentException("the plan is malformed (" + e + "): plan again", e);
     }

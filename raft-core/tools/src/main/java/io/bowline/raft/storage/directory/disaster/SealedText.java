@@ -55,7 +55,7 @@ public final class SealedText {
   public static List<String> open(String kind, String name, String text) {
     List<String> all = linesOf(text);
     String command = "bowline disaster " + kind;
-    if (all.isEmpty() || !all.get(0).startsWith(title(kind))) {
+    if (all.isEmpty() || !all.getFirst().startsWith(title(kind))) {
       throw new IllegalArgumentException(
           name
               + " is not a "
@@ -64,7 +64,8 @@ public final class SealedText {
               + command
               + ", in UTF-8");
     }
-    if (IntStream.rangeClosed(1, VERSION).noneMatch(one -> all.get(0).equals(title(kind) + one))) {
+    if (IntStream.rangeClosed(1, VERSION)
+        .noneMatch(one -> all.getFirst().equals(title(kind) + one))) {
       throw new IllegalArgumentException(
           name + " is from another release: use the same version of bowline on every host");
     }

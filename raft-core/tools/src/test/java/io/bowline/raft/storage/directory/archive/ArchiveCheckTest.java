@@ -99,7 +99,7 @@ class ArchiveCheckTest {
     restart();
     fixture.begin(12, 3_000);
 
-    disk.lose(fixture.files(suffix).get(0));
+    disk.lose(fixture.files(suffix).getFirst());
 
     assertFails(3_000, text);
   }
@@ -108,7 +108,7 @@ class ArchiveCheckTest {
   @ValueSource(strings = {"MANIFEST", ".entries", ".backup"})
   void truncatedFileIsFoundWithoutAFullRead(String suffix) throws IOException {
     restart();
-    Path file = fixture.files(suffix).get(0);
+    Path file = fixture.files(suffix).getFirst();
 
     disk.overwrite(file, Arrays.copyOf(disk.content(file), 50));
 
@@ -124,7 +124,7 @@ class ArchiveCheckTest {
     assertThat(fixture.archiver.checkFiles()).isTrue();
     fixture.appendUpTo(14, 3_000);
     assertThat(fixture.archiver.checkFiles()).isTrue();
-    Path file = fixture.files(suffix).get(0);
+    Path file = fixture.files(suffix).getFirst();
     if (isLost) {
       disk.lose(file);
     } else {
@@ -144,7 +144,7 @@ class ArchiveCheckTest {
 
   @Test
   void entriesAreFetchedAgainAfterAnOlderCopyReplacesTheOpenSegment() throws IOException {
-    Path file = fixture.files(".open").get(0);
+    Path file = fixture.files(".open").getFirst();
     byte[] copy = disk.content(file).clone();
     fixture.appendUpTo(12, 2_000);
     disk.overwrite(file, copy);
@@ -161,7 +161,7 @@ class ArchiveCheckTest {
   void longerFileThatReplacesTheOpenSegmentIsNotOverwritten() throws IOException {
     CrashDisk volume = new CrashDisk();
     new ArchiveFixture(volume).begin(10, 1_000).appendUpTo(14, 2_000);
-    Path file = fixture.files(".open").get(0);
+    Path file = fixture.files(".open").getFirst();
     disk.overwrite(file, volume.content(file));
 
     assertThatIOException().isThrownBy(() -> fixture.mark(10, 3_000));
@@ -174,7 +174,7 @@ class ArchiveCheckTest {
   @Test
   void timeBeforeACorruptRecordOfTheOpenSegmentCanBeRestored() throws IOException {
     fixture.appendUpTo(12, 2_000);
-    Path file = fixture.files(".open").get(0);
+    Path file = fixture.files(".open").getFirst();
     int intactBytes = disk.content(file).length;
     fixture.appendUpTo(14, 3_000);
     fixture.appendUpTo(16, 4_000);
@@ -207,7 +207,7 @@ class ArchiveCheckTest {
   void folderWithoutAManifestIsCheckedForTheRetentionOfTheLatestOne() throws IOException {
     fixture.archiver.skipGap();
     fixture.begin(20, 9_000);
-    disk.lose(fixture.files("MANIFEST").get(0));
+    disk.lose(fixture.files("MANIFEST").getFirst());
     ArchivePolicy month = new ArchivePolicy(Duration.ofHours(1), Duration.ofDays(30));
 
     new ArchiveFixture(disk, "shop", month)
@@ -220,7 +220,7 @@ class ArchiveCheckTest {
 
   @Test
   void folderWithoutAManifestTakesItsFirstTermFromItsOldestBackup() throws IOException {
-    disk.lose(fixture.files("MANIFEST").get(0));
+    disk.lose(fixture.files("MANIFEST").getFirst());
 
     assertThat(fixture.archive().firstTerm()).isEqualTo(3);
   }

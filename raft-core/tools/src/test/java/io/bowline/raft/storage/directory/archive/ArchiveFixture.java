@@ -109,7 +109,7 @@ public final class ArchiveFixture {
   }
 
   Archive archive() throws IOException {
-    return Archive.find(disk, FOLDER).get(0);
+    return Archive.find(disk, FOLDER).getFirst();
   }
 
   /** Returns the target for a time, after checking that all its entries can be read. */

@@ -64,7 +64,8 @@ class ArchiveTest {
   void entriesOfAnOutageAreDatedBackwardsAsAnEstimate() throws IOException {
     fixture.archiver.append(reply(entries(11, 20, 8), 40, 45_000), 45_000);
 
-    assertThat(fixture.archive().ranges().get(0).until()).isEqualTo(Instant.ofEpochMilli(25_000));
+    assertThat(fixture.archive().ranges().getFirst().until())
+        .isEqualTo(Instant.ofEpochMilli(25_000));
 
     fixture.appendUpTo(40, 45_000);
 
@@ -195,7 +196,7 @@ class ArchiveTest {
   void corruptBackupIsReportedAndAnOlderOneIsUsed() throws IOException {
     fixture.appendUpTo(15, 10_500);
     Path newer = fixture.backUp(12, 10_500).file();
-    Path older = fixture.files(".backup").get(0);
+    Path older = fixture.files(".backup").getFirst();
     flipByte(disk, newer, 100);
 
     assertThat(fixture.restoreTo(10_500).backup().file()).isEqualTo(older);
@@ -217,7 +218,7 @@ class ArchiveTest {
     fixture.appendUpTo(11, 10_500);
     fixture.appendUpTo(12, 11_000);
     restart().appendUpTo(13, 11_500);
-    Path sealed = fixture.files(".entries").get(0);
+    Path sealed = fixture.files(".entries").getFirst();
 
     for (int offset = 0; offset < disk.content(sealed).length; offset++) {
       flipByte(disk, sealed, offset);
@@ -237,7 +238,7 @@ class ArchiveTest {
     fixture.appendUpTo(11, 10_500);
     fixture.appendUpTo(12, 11_000);
     restart().appendUpTo(13, 11_500);
-    flipByte(disk, fixture.files(".entries").get(0), -1);
+    flipByte(disk, fixture.files(".entries").getFirst(), -1);
 
     // The corrupt record may hold further entries of the time 10,500.
     assertThatIOException()
@@ -250,11 +251,11 @@ class ArchiveTest {
   void tornTailIsIgnoredButEarlierCorruptionOfTheOpenSegmentIsReported() throws IOException {
     fixture.appendUpTo(11, 10_500);
     fixture.appendUpTo(12, 11_000);
-    Path open = fixture.files(".open").get(0);
+    Path open = fixture.files(".open").getFirst();
     flipByte(disk, open, -1);
 
     assertThat(new ArchiveVerifier(fixture.archive()).verify(_ -> {})).isEmpty();
-    assertThat(fixture.archive().ranges().get(0).lastIndex()).isEqualTo(11);
+    assertThat(fixture.archive().ranges().getFirst().lastIndex()).isEqualTo(11);
 
     flipByte(disk, open, 100);
 
@@ -300,9 +301,9 @@ class ArchiveTest {
     assertThatIOException()
         .isThrownBy(() -> Archive.find(disk, foreign))
         .withMessageContaining("has bootstrap ID " + ArchiveFixture.ID);
-    disk.lose(foreign.resolve(fixture.files(".open").get(0).getFileName()));
+    disk.lose(foreign.resolve(fixture.files(".open").getFirst().getFileName()));
     assertThatIOException()
-        .isThrownBy(() -> Archive.find(disk, foreign).get(0).locate(10))
+        .isThrownBy(() -> Archive.find(disk, foreign).getFirst().locate(10))
         .withMessageContaining("has bootstrap ID " + ArchiveFixture.ID);
     assertThat(Archive.isArchive(disk, Path.of("/data"))).isFalse();
     assertThatIOException()
@@ -312,7 +313,7 @@ class ArchiveTest {
 
   @Test
   void newerFormatIsNeitherReadNorRepaired() throws IOException {
-    Path open = fixture.files(".open").get(0);
+    Path open = fixture.files(".open").getFirst();
     ByteBuffer newer = ByteBuffer.wrap(disk.content(open).clone());
     newer.order(ByteOrder.LITTLE_ENDIAN);
     newer.putInt(4, 2).putInt(84, FieldCodec.checksum(newer, 0, 84, new CRC32C()));
@@ -338,7 +339,7 @@ class ArchiveTest {
     ArchiveFixture restarted = restart();
     restarted.appendUpTo(14, 11_000);
     Path backup = restarted.backUp(13, 11_000).file();
-    Path open = fixture.files(".open").get(0);
+    Path open = fixture.files(".open").getFirst();
     Set<Path> read = new TreeSet<>();
     InterceptingDisk observed =
         new InterceptingDisk(disk)

@@ -56,7 +56,7 @@ class ArchiverTest {
     assertThat(archiver.append(reply(entries(12, 13, 8), 13, 2_000), 2_000)).isFalse();
     assertThat(archiver.append(reply(entries(10, 13, 8), 13, 2_000), 2_000)).isFalse();
     assertThat(archiver.nextIndex()).isEqualTo(11);
-    assertThat(fixture.archive().ranges().get(0).until().toEpochMilli()).isEqualTo(1_000);
+    assertThat(fixture.archive().ranges().getFirst().until().toEpochMilli()).isEqualTo(1_000);
   }
 
   @Test

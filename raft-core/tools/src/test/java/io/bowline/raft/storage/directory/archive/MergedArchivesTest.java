@@ -74,7 +74,7 @@ class MergedArchivesTest {
   void oldFolderIsNoticedAlthoughItsFirstSegmentWasPruned() throws IOException {
     addSegment(old, 20, 2_000);
     copyFrom(old);
-    offSite.lose(copy.files(".entries").get(0));
+    offSite.lose(copy.files(".entries").getFirst());
 
     copyFrom(new ArchiveFixture(new CrashDisk()).begin(15, 9_000));
 

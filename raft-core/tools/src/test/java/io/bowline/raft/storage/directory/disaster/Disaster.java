@@ -63,8 +63,8 @@ final class Disaster {
       this.kind = kind;
       this.node = node;
       this.terms = Stream.of(entries.split(" ")).map(ReportFormat::parseEntry).toList();
-      this.committed = terms.get(0);
-      this.seen = terms.get(terms.size() - 1);
+      this.committed = terms.getFirst();
+      this.seen = terms.getLast();
       members("n1", "n2", "n3");
     }
 
@@ -152,7 +152,7 @@ final class Disaster {
 
     /** A compacted log has a full snapshot, unless it needs a database. */
     private Source.Evidence evidence() {
-      long snapshot = terms.get(0).index();
+      long snapshot = terms.getFirst().index();
       boolean isFull = snapshot > 0 && !flags.contains(Flag.NEEDS_DATABASE);
       return hasEvidence
           ? new Source.Evidence(
@@ -196,7 +196,7 @@ final class Disaster {
 
   Files add(Kind kind, String node, String entries) {
     files.add(new Files(kind, node, entries));
-    return files.get(files.size() - 1);
+    return files.getLast();
   }
 
   static Incarnation incarnation(String node) {

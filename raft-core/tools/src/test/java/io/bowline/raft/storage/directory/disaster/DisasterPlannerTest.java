@@ -38,7 +38,7 @@ class DisasterPlannerTest {
   @Test
   void twoReportsOfOneDirectoryAreRefused() {
     left.log("n1", "0@0 5@1");
-    Report report = left.reports().get(0);
+    Report report = left.reports().getFirst();
 
     Plan plan = DisasterPlanner.plan(List.of(report, report), left.plan("n2", "n3").choices());
 
@@ -433,6 +433,6 @@ class DisasterPlannerTest {
   }
 
   private Decision.Replace replacement(String... lost) {
-    return (Decision.Replace) left.plan(lost).decisions().get(0);
+    return (Decision.Replace) left.plan(lost).decisions().getFirst();
   }
 }

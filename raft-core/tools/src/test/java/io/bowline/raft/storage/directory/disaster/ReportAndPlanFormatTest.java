@@ -31,7 +31,7 @@ class ReportAndPlanFormatTest {
     left.peerStarts.put(-5L, new BootId(3, -4));
     left.replacements.add(new Replacement(Disaster.GROUP, Disaster.OLD_ID, new EntryId(5, 1), 2));
     left.levels.add(Choices.Levels.parse("g=3,1"));
-    report = left.reports().get(0);
+    report = left.reports().getFirst();
     text = ReportFormat.encode(report);
   }
 
@@ -40,10 +40,10 @@ class ReportAndPlanFormatTest {
     Report old =
         ReportFormat.decode("n1.report", Files.readString(GOLDEN.resolve("disaster-report-1.txt")));
 
-    assertThat(old.sources().get(0).comparable())
-        .isEqualTo(report.sources().get(0).with(Source.Flag.OUTVOTED).comparable());
+    assertThat(old.sources().getFirst().comparable())
+        .isEqualTo(report.sources().getFirst().with(Source.Flag.OUTVOTED).comparable());
     log.inFirstVersion();
-    assertThat(old).isEqualTo(left.reports().get(0));
+    assertThat(old).isEqualTo(left.reports().getFirst());
   }
 
   @Test
@@ -54,10 +54,10 @@ class ReportAndPlanFormatTest {
     String goldenReport = Files.readString(GOLDEN.resolve("disaster-report-2.txt"));
     String goldenPlan = Files.readString(GOLDEN.resolve("disaster-plan-2.txt"));
 
-    assertThat(ReportFormat.encode(left.reports().get(0)))
+    assertThat(ReportFormat.encode(left.reports().getFirst()))
         .matches("\\p{ASCII}*")
         .isEqualTo(goldenReport);
-    assertThat(ReportFormat.decode("n1.report", goldenReport)).isEqualTo(left.reports().get(0));
+    assertThat(ReportFormat.decode("n1.report", goldenReport)).isEqualTo(left.reports().getFirst());
     assertThat(PlanFormat.decode(goldenPlan)).isEqualTo(left.plan());
   }
 
@@ -165,7 +165,7 @@ class ReportAndPlanFormatTest {
   private static Source sourceOf(String entries, String seen, Source.Flag... flags) {
     Disaster one = new Disaster();
     one.log("n1", entries).onceHeld(seen).with(flags);
-    return one.plan("n2", "n3").reports().get(0).sources().get(0);
+    return one.plan("n2", "n3").reports().getFirst().sources().getFirst();
   }
 
   @Test

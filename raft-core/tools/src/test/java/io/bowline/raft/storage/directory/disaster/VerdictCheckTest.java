@@ -228,6 +228,6 @@ class VerdictCheckTest {
     assertThat(plan.refusals()).isEmpty();
     assertThat(plan.warnings()).noneMatch(warning -> warning.contains("lose"));
     assertThat(plan.verdicts()).hasSize(1);
-    return plan.verdicts().get(0).toString();
+    return plan.verdicts().getFirst().toString();
   }
 }

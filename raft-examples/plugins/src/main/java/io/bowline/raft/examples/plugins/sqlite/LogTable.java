@@ -141,8 +141,8 @@ final class LogTable {
     EntryBatch batch = read(before.id().index() + 1, MAX_READ_BYTES);
     while (!batch.isEmpty()) {
       for (TermRun run : batch.termRuns()) {
-        boolean continues = !runs.isEmpty() && runs.get(runs.size() - 1).term() == run.term();
-        long first = continues ? runs.remove(runs.size() - 1).first() : run.first();
+        boolean continues = !runs.isEmpty() && runs.getLast().term() == run.term();
+        long first = continues ? runs.removeLast().first() : run.first();
         runs.add(new TermRun(run.term(), first, run.last()));
       }
       memberships.addAll(batch.memberships());

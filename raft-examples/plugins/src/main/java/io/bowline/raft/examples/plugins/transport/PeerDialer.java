@@ -38,7 +38,7 @@ final class PeerDialer implements Runnable {
       TransportHandler handler) {
     this.hello = hello;
     this.addresses = List.copyOf(addresses);
-    this.address = addresses.get(0);
+    this.address = addresses.getFirst();
     this.network = network;
     this.runner = runner;
     this.routes = routes;

@@ -139,13 +139,14 @@ final class LoadDriver {
     try (watchers) {
       String result;
       if (workload.isPaced()) {
-        result = measurePaced(calls.get(0), (int) command.number("rate"), seconds);
+        result = measurePaced(calls.getFirst(), (int) command.number("rate"), seconds);
       } else if (workload.shape == Shape.THREADS) {
-        result = measureThreads(THREADS, calls.get(0), workload.outstanding, seconds);
+        result = measureThreads(THREADS, calls.getFirst(), workload.outstanding, seconds);
       } else if (workload.shape == Shape.VIRTUAL_THREADS
           || workload.shape == Shape.FOLLOWER_THREADS) {
         result =
-            measureThreads(Thread::startVirtualThread, calls.get(0), workload.outstanding, seconds);
+            measureThreads(
+                Thread::startVirtualThread, calls.getFirst(), workload.outstanding, seconds);
       } else {
         // Each client has its own loop. A callback must not call another client, because Ratis's
         // clients run callbacks under a lock, and would deadlock.

@@ -32,7 +32,7 @@ public final class CredentialTarget implements FuzzTarget {
       add(seeds, "PRIVATE KEY", key);
       seeds.add(DerValue.parse(key).child(2).content); // PKCS #1 or SEC 1
     }
-    byte[] key = seeds.get(0);
+    byte[] key = seeds.getFirst();
     String pbes2 = "06092a864886f70d01050d";
     add(seeds, "ENCRYPTED PRIVATE KEY", encrypt(key, "PBEWithHmacSHA256AndAES_128", pbes2));
     seeds.add(encrypt(key, "PBEWithSHA1AndDESede", "060a2a864886f70d010c0103"));

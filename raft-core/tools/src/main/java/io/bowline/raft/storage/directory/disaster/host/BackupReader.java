@@ -86,12 +86,12 @@ final class BackupReader {
     List<Source> sources = new ArrayList<>();
     Map<GroupId, List<Archive>> groups = new TreeMap<>();
     for (Path path : Archive.folderPaths(disk, archive)) {
-      GroupId group = Archive.groups(disk, path).get(0);
+      GroupId group = Archive.groups(disk, path).getFirst();
       if (directory.group() != null && !group.equals(directory.group())) {
         continue;
       }
       try {
-        Archive folder = Archive.find(disk, path).get(0);
+        Archive folder = Archive.find(disk, path).getFirst();
         if (folder.cluster() == null || directory.cluster().value().equals(folder.cluster())) {
           groups.computeIfAbsent(group, _ -> new ArrayList<>()).add(folder);
         }

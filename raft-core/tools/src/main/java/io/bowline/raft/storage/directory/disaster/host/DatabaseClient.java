@@ -109,7 +109,7 @@ public final class DatabaseClient {
       throws IOException {
     if (program == null) {
       throw new IllegalArgumentException(
-          operands.get(0) + " needs the service's libraries: give them with --classpath");
+          operands.getFirst() + " needs the service's libraries: give them with --classpath");
     }
     List<String> arguments = new ArrayList<>(List.of(command));
     arguments.addAll(operands);

@@ -46,7 +46,7 @@ record DirectoryResolver(Disk disk, Path path) {
     if (!unrelated.isEmpty() && EmptyDirectoryCheck.findData(disk, path).isEmpty()) {
       throw new IllegalArgumentException(
           "%s holds '%s', but no log: check the path. If the log is lost, move the other files away"
-              .formatted(path, unrelated.get(0)));
+              .formatted(path, unrelated.getFirst()));
     }
   }
 

@@ -188,9 +188,9 @@ public record PlanApplier(
           case DATABASE ->
               databases
                   .describe(List.of(path))
-                  .get(0)
+                  .getFirst()
                   .toSource(owner, state.group(), Set.of(), false);
-          case ARCHIVE -> reader.readArchive(Objects.requireNonNull(path.getParent())).get(0);
+          case ARCHIVE -> reader.readArchive(Objects.requireNonNull(path.getParent())).getFirst();
           default -> reader.readBackup(state.group(), path);
         };
     return Objects.equals(found.bootstrapId(), state.bootstrapId())

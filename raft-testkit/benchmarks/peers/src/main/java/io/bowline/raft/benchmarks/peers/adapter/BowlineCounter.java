@@ -164,7 +164,7 @@ public record BowlineCounter(int groups, @Nullable Certificates certificates) im
 
       @Override
       public CompletableFuture<Outcome<Long>> read() {
-        return clients.get(0).query(QUERY);
+        return clients.getFirst().query(QUERY);
       }
 
       @Override

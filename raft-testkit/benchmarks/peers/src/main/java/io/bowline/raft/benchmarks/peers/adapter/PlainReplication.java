@@ -50,7 +50,7 @@ public final class PlainReplication implements Adapter {
   private static Consumer<byte[]> follow(Log log, StreamObserver<byte[]> replies) {
     return startBatching(batches -> {
       log.appendAndSync(batches);
-      replies.onNext(PlainGrpc.encode(ByteBuffer.wrap(batches.get(batches.size() - 1)).getLong()));
+      replies.onNext(PlainGrpc.encode(ByteBuffer.wrap(batches.getLast()).getLong()));
     });
   }
 
