@@ -25,7 +25,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Pastes the source code from a failure's report into a test, which must fail at the same step. */
 @Tag("slow")
 class PrintedPlanTest {
-  @SuppressWarnings("InlineFormatString") // clearer with a name
   private static final String PASTED =
       """
       import io.bowline.raft.testkit.*;

@@ -455,7 +455,6 @@ class ArchiveCommandTest {
   }
 
   private void startArchiverWith(String options) {
-    @SuppressWarnings("InlineFormatString") // clearer with a name
     String command = "admin archive %s %s --plaintext --nodes %s";
     String[] words = command.formatted(archive(), options, address(0)).split(" ", -1);
     submit(() -> BowlineMain.commandLine().setErr(new PrintWriter(progress, true)).execute(words));

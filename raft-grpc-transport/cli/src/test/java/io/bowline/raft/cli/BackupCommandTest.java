@@ -37,7 +37,6 @@ class BackupCommandTest {
       cluster.sendControl(1, "write orders word 1");
       cluster.awaitStatus("orders", view -> view.getApplied() > applied);
       cluster.assertRefused("snapshot --group orders --within 1", "TIMED_OUT");
-      @SuppressWarnings("InlineFormatString") // clearer with a name
       String busy = "admin backup %s --group orders --within 3";
       cluster.run(
           busy.formatted(directory.resolve("busy.backup")),

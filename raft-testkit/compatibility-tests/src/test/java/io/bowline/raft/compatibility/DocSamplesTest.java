@@ -44,7 +44,6 @@ class DocSamplesTest {
    * The imports and variables that a sample may use without declaring them. The guides link here
    * from each sample that quotes no source file.
    */
-  @SuppressWarnings("InlineFormatString") // clearer with a name
   private static final String TEMPLATE =
       """
       package com.example.visits;

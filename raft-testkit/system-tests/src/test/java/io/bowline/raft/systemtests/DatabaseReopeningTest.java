@@ -359,7 +359,6 @@ class DatabaseReopeningTest {
    */
   private boolean failFlush() throws Exception {
     String limit = "prlimit --pid " + ProcessHandle.current().pid() + " --nofile";
-    @SuppressWarnings("InlineFormatString") // clearer with a name
     String script =
         "old=$(%1$s -o SOFT --noheadings --raw); read x; %1$s=0:; echo; read x; %1$s=$old:";
     Process shell = new ProcessBuilder("sh", "-c", script.formatted(limit)).start();

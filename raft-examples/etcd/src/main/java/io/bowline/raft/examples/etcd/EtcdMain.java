@@ -25,7 +25,6 @@ public final class EtcdMain {
   /** Every start is the same. Autopilot forms the group, and replaces a node that lost its data. */
   private static void start(int number, Path data, int first) throws Exception {
     int port = first + number - 1;
-    @SuppressWarnings("InlineFormatString") // clearer with a name
     String hosts = "n1=127.0.0.1:%s, n2=127.0.0.1:%s, n3=127.0.0.1:%s";
     var autopilot = AutopilotConfig.of(hosts.formatted(first + 3, first + 4, first + 5));
     RaftHost host =
