@@ -1,7 +1,5 @@
-/**
- * The gRPC transport. The build adds this descriptor to the finished jar, so that the sources and
- * their tests compile on the class path.
- */
+/// The gRPC transport. The build adds this descriptor to the finished jar, so that the sources and
+/// their tests compile on the class path.
 open module io.bowline.raft.grpc {
   requires transitive io.bowline.raft;
   requires transitive io.grpc;

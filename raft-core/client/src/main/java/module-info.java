@@ -1,4 +1,4 @@
-/** The client, with its sessions, retries and watches, for any transport. */
+/// The client, with its sessions, retries and watches, for any transport.
 module io.bowline.raft.client {
   requires transitive io.bowline.raft.protocol;
   requires io.bowline.raft.support;

@@ -1,4 +1,4 @@
-/** Codecs for JSON and protobuf. */
+/// Codecs for JSON and protobuf.
 module io.bowline.raft.codecs {
   requires transitive io.bowline.raft;
   requires transitive com.fasterxml.jackson.databind;

@@ -1,4 +1,4 @@
-/** The Raft protocol and its values. It has no thread, clock, file or socket. */
+/// The Raft protocol and its values. It has no thread, clock, file or socket.
 @SuppressWarnings("module")
 module io.bowline.raft.protocol {
   requires static transitive org.jspecify;

@@ -1,4 +1,4 @@
-/** A replicated state machine on RocksDB. */
+/// A replicated state machine on RocksDB.
 module io.bowline.raft.rocksdb {
   requires transitive io.bowline.raft;
   requires io.bowline.raft.support;

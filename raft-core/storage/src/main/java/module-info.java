@@ -1,4 +1,4 @@
-/** The durable log and snapshots, and the interfaces of a disk and of a storage provider. */
+/// The durable log and snapshots, and the interfaces of a disk and of a storage provider.
 @SuppressWarnings("module")
 module io.bowline.raft.storage {
   requires transitive io.bowline.raft.protocol;

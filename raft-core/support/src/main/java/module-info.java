@@ -1,4 +1,4 @@
-/** Logging, threads and validation, which Bowline's modules share. Not an API. */
+/// Logging, threads and validation, which Bowline's modules share. Not an API.
 @SuppressWarnings("module")
 module io.bowline.raft.support {
   requires io.bowline.raft.protocol;

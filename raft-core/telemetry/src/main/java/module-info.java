@@ -1,4 +1,4 @@
-/** Metrics for Micrometer, and traces for OpenTelemetry. */
+/// Metrics for Micrometer, and traces for OpenTelemetry.
 module io.bowline.raft.telemetry {
   requires transitive io.bowline.raft;
   requires static io.opentelemetry.api;

@@ -1,4 +1,4 @@
-/** The offline tools: inspection, restore, import, the archive and disaster recovery. */
+/// The offline tools: inspection, restore, import, the archive and disaster recovery.
 module io.bowline.raft.tools {
   requires transitive io.bowline.raft.storage;
   requires io.bowline.raft.support;

@@ -7,10 +7,9 @@ import io.bowline.raft.runtime.state.Applier;
 import java.util.List;
 import java.util.Objects;
 
-/**
- * The {@link CommittedBatch} that the application's state machine receives. It wraps the runtime's
- * cursor over committed log entries, and decodes a command only when the state machine asks for it.
- */
+/// The [CommittedBatch] that the application's state machine receives. It wraps the runtime's
+/// cursor over committed log entries, and decodes a command only when the state machine asks for
+/// it.
 final class DecodingCommittedBatch<C, R> implements CommittedBatch<C, R> {
   private final Applier.Commands cursor;
   private final Codec<C> commands;

@@ -25,69 +25,63 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * A snapshot that consists of a directory of files, such as a RocksDB checkpoint. It keeps names,
- * contents and up to 64 levels of subdirectories, but not permissions or times. The bytes have no
- * checksum or compression, because the node adds them (docs/design/formats.md).
- *
- * <pre>{@code
- * abstract class Store implements Snapshottable {
- *   final Path live = Path.of("store", "live");
- *   final Path scratch = Path.of("store", "scratch");
- *   final Closeable lock; // Close it after the node.
- *
- *   Store() throws IOException {
- *     lock = new FileDisk().lock(Files.createDirectories(live.getParent()).resolve("LOCK"), "me");
- *     DirectorySnapshot.delete(scratch); // The remains of a crash.
- *     DirectorySnapshot.delete(live); // Unless this is a DurableState.
- *     Files.createDirectories(scratch);
- *     openDatabase(live);
- *   }
- *
- *   public StateSnapshot snapshot() throws IOException {
- *     Path checkpoint = scratch.resolve(UUID.randomUUID().toString());
- *     createCheckpoint(checkpoint); // Deletes its files if it fails.
- *     return DirectorySnapshot.ofTemporary(checkpoint);
- *   }
- *
- *   public void restore(InputStream in) throws IOException {
- *     // A partial database may not open after a crash, so swap whole directories.
- *     Path work = Files.createTempDirectory(scratch, "restore");
- *     try {
- *       DirectorySnapshot.read(in, work.resolve("new"));
- *       closeDatabase();
- *       Files.move(live, work.resolve("old"));
- *       Files.move(work.resolve("new"), live);
- *       new FileDisk().syncDirectory(live.getParent());
- *       openDatabase(live);
- *     } finally {
- *       DirectorySnapshot.delete(work);
- *     }
- *   }
- *
- *   abstract void openDatabase(Path directory) throws IOException; // Creates it if missing.
- *   abstract void createCheckpoint(Path directory) throws IOException;
- *   abstract void closeDatabase() throws IOException;
- * }
- * }</pre>
- *
- * <table class="striped">
- *   <caption>Who deletes which directory</caption>
- *   <tr><th scope="col">Directory<th scope="col">Deleted by
- *   <tr><td>Of {@link #of}<td>Nobody
- *   <tr><td>Of {@link #ofTemporary}, whether written or abandoned<td>{@link #close}, which the node
- *       calls
- *   <tr><td>Of {@link #ofTemporary}, after a crash<td>You, when the process starts
- *   <tr><td>Of {@link #read}, also after an error or a crash<td>You
- * </table>
- *
- * <p><b>Take a lock before you delete anything at startup.</b> The node locks its own directory
- * only later, so a second process that was started by mistake would delete a running member's
- * files.
- *
- * <p>All I/O blocks, and uses the local file system. The heap that it needs does not depend on the
- * sizes of the files. Instances are immutable.
- */
+/// A snapshot that consists of a directory of files, such as a RocksDB checkpoint. It keeps names,
+/// contents and up to 64 levels of subdirectories, but not permissions or times. The bytes have no
+/// checksum or compression, because the node adds them (docs/design/formats.md).
+///
+/// ```java
+/// abstract class Store implements Snapshottable {
+///   final Path live = Path.of("store", "live");
+///   final Path scratch = Path.of("store", "scratch");
+///   final Closeable lock; // Close it after the node.
+///
+///   Store() throws IOException {
+///     lock = new FileDisk().lock(Files.createDirectories(live.getParent()).resolve("LOCK"), "me");
+///     DirectorySnapshot.delete(scratch); // The remains of a crash.
+///     DirectorySnapshot.delete(live); // Unless this is a DurableState.
+///     Files.createDirectories(scratch);
+///     openDatabase(live);
+///   }
+///
+///   public StateSnapshot snapshot() throws IOException {
+///     Path checkpoint = scratch.resolve(UUID.randomUUID().toString());
+///     createCheckpoint(checkpoint); // Deletes its files if it fails.
+///     return DirectorySnapshot.ofTemporary(checkpoint);
+///   }
+///
+///   public void restore(InputStream in) throws IOException {
+///     // A partial database may not open after a crash, so swap whole directories.
+///     Path work = Files.createTempDirectory(scratch, "restore");
+///     try {
+///       DirectorySnapshot.read(in, work.resolve("new"));
+///       closeDatabase();
+///       Files.move(live, work.resolve("old"));
+///       Files.move(work.resolve("new"), live);
+///       new FileDisk().syncDirectory(live.getParent());
+///       openDatabase(live);
+///     } finally {
+///       DirectorySnapshot.delete(work);
+///     }
+///   }
+///
+///   abstract void openDatabase(Path directory) throws IOException; // Creates it if missing.
+///   abstract void createCheckpoint(Path directory) throws IOException;
+///   abstract void closeDatabase() throws IOException;
+/// }
+/// ```
+///
+/// | Directory                                       | Deleted by                     |
+/// |-------------------------------------------------|--------------------------------|
+/// | Of [#of]                                        | Nobody                         |
+/// | Of [#ofTemporary], whether written or abandoned | [#close], which the node calls |
+/// | Of [#ofTemporary], after a crash                | You, when the process starts   |
+/// | Of [#read], also after an error or a crash      | You                            |
+///
+/// **Take a lock before you delete anything at startup.** The node locks its own directory only
+/// later, so a second process that was started by mistake would delete a running member's files.
+///
+/// All I/O blocks, and uses the local file system. The heap that it needs does not depend on the
+/// sizes of the files. Instances are immutable.
 public final class DirectorySnapshot implements StateSnapshot {
   private static final byte[] MAGIC = "BOWFILES".getBytes(US_ASCII);
   private static final int VERSION = 1;
@@ -109,40 +103,34 @@ public final class DirectorySnapshot implements StateSnapshot {
     this.isTemporary = isTemporary;
   }
 
-  /**
-   * Returns a snapshot that only reads its directory, for example to import it.
-   *
-   * @param directory must not change until the snapshot is closed
-   * @return the snapshot
-   */
+  /// Returns a snapshot that only reads its directory, for example to import it.
+  ///
+  /// @param directory must not change until the snapshot is closed
+  /// @return the snapshot
   public static DirectorySnapshot of(Path directory) {
     return new DirectorySnapshot(directory, false);
   }
 
-  /**
-   * Returns a snapshot that <b>deletes its directory</b> when it is closed.
-   *
-   * @param directory a copy of the state for this snapshot alone. It may hold hard links to files
-   *     that are never modified in place
-   * @return the snapshot
-   */
+  /// Returns a snapshot that **deletes its directory** when it is closed.
+  ///
+  /// @param directory a copy of the state for this snapshot alone. It may hold hard links to files
+  ///   that are never modified in place
+  /// @return the snapshot
   public static DirectorySnapshot ofTemporary(Path directory) {
     return new DirectorySnapshot(directory, true);
   }
 
-  /** Returns true, because the directory does not change while this snapshot is open. */
+  /// Returns true, because the directory does not change while this snapshot is open.
   @Override
   public boolean isIsolated() {
     return true;
   }
 
-  /**
-   * Writes the directory. Equal directories give equal bytes.
-   *
-   * @param out is left open
-   * @throws IOException if the directory is or contains a symbolic link or a special file, a file
-   *     changes its size while it is copied, or I/O fails
-   */
+  /// Writes the directory. Equal directories give equal bytes.
+  ///
+  /// @param out is left open
+  /// @throws IOException if the directory is or contains a symbolic link or a special file, a file
+  ///   changes its size while it is copied, or I/O fails
   @Override
   public void writeTo(OutputStream out) throws IOException {
     if (!Files.isDirectory(root, NOFOLLOW_LINKS)) {
@@ -196,11 +184,9 @@ public final class DirectorySnapshot implements StateSnapshot {
     }
   }
 
-  /**
-   * Deletes the directory of a {@linkplain #ofTemporary temporary} snapshot. Idempotent.
-   *
-   * @throws IOException if a file cannot be deleted
-   */
+  /// Deletes the directory of a [temporary][#ofTemporary] snapshot. Idempotent.
+  ///
+  /// @throws IOException if a file cannot be deleted
   @Override
   public void close() throws IOException {
     if (isTemporary) {
@@ -208,18 +194,16 @@ public final class DirectorySnapshot implements StateSnapshot {
     }
   }
 
-  /**
-   * Recreates a directory that {@link #writeTo} wrote. Its files and subdirectories are durable
-   * when this returns, and only their owner can access them.
-   *
-   * <p><b>Each file costs an fsync,</b> so this suits hundreds of files, and not a file for each
-   * row. A state of many small files that is rebuilt at every start should write its own stream.
-   *
-   * @param in is left open, at the first byte after the snapshot
-   * @param directory must be empty, and is created if it is missing
-   * @throws IOException if the directory is not empty, the bytes are truncated, malformed or of a
-   *     newer format, or I/O fails. A part of the files may remain, all inside the directory
-   */
+  /// Recreates a directory that [#writeTo] wrote. Its files and subdirectories are durable when
+  /// this returns, and only their owner can access them.
+  ///
+  /// **Each file costs an fsync,** so this suits hundreds of files, and not a file for each row. A
+  /// state of many small files that is rebuilt at every start should write its own stream.
+  ///
+  /// @param in is left open, at the first byte after the snapshot
+  /// @param directory must be empty, and is created if it is missing
+  /// @throws IOException if the directory is not empty, the bytes are truncated, malformed or of a
+  ///   newer format, or I/O fails. A part of the files may remain, all inside the directory
   public static void read(InputStream in, Path directory) throws IOException {
     read(in, FileDisk.throughPageCache(), directory);
   }
@@ -279,13 +263,11 @@ public final class DirectorySnapshot implements StateSnapshot {
     }
   }
 
-  /**
-   * Deletes a directory with everything in it, if it exists. Symbolic links are deleted, and never
-   * followed. The deletion is not fsynced.
-   *
-   * @param directory the directory, which nothing else may change meanwhile
-   * @throws IOException if a file cannot be deleted
-   */
+  /// Deletes a directory with everything in it, if it exists. Symbolic links are deleted, and never
+  /// followed. The deletion is not fsynced.
+  ///
+  /// @param directory the directory, which nothing else may change meanwhile
+  /// @throws IOException if a file cannot be deleted
   public static void delete(Path directory) throws IOException {
     if (Files.isDirectory(directory, NOFOLLOW_LINKS)) {
       for (Path child : sortedChildren(directory)) {
@@ -295,7 +277,7 @@ public final class DirectorySnapshot implements StateSnapshot {
     Files.deleteIfExists(directory);
   }
 
-  /** Returns the directory's child of this name. Refuses a name that would lead anywhere else. */
+  /// Returns the directory's child of this name. Refuses a name that would lead anywhere else.
   private static Path resolve(Path directory, byte[] name) throws IOException {
     String text = new String(name, UTF_8);
     if (text.matches("\\.{0,2}") || text.indexOf('/') >= 0 || text.indexOf('\0') >= 0) {

@@ -16,14 +16,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/** Tracks the nodes of a host from the time they open until they are fully closed. Thread-safe. */
+/// Tracks the nodes of a host from the time they open until they are fully closed. Thread-safe.
 final class GroupRegistry implements OpenGroups {
   final Map<GroupId, RaftNode<?, ?>> open = new ConcurrentHashMap<>();
   final ReplicaDatabases databases = new ReplicaDatabases();
 
-  /**
-   * All nodes that are not fully closed, including those that have already released their storage.
-   */
+  /// All nodes that are not fully closed, including those that have already released their storage.
   private final Set<RaftNode<?, ?>> unclosed = new LinkedHashSet<>();
 
   private final NodeId node;
@@ -33,7 +31,7 @@ final class GroupRegistry implements OpenGroups {
     this.node = node;
   }
 
-  /** Registers a node. Returns null on success, or otherwise the reason for the failure. */
+  /// Registers a node. Returns null on success, or otherwise the reason for the failure.
   synchronized @Nullable String add(RaftNode<?, ?> opened) {
     if (closed) {
       return closedText();
@@ -48,7 +46,7 @@ final class GroupRegistry implements OpenGroups {
     return null;
   }
 
-  /** Throws if the host is closed. */
+  /// Throws if the host is closed.
   void requireOpen() throws HostException {
     if (closed) {
       throw new HostException(closedText());
@@ -59,7 +57,7 @@ final class GroupRegistry implements OpenGroups {
     return "host " + node + " is closed. Open the group on a new host";
   }
 
-  /** Records that the node has released its storage, so that its group can be opened again. */
+  /// Records that the node has released its storage, so that its group can be opened again.
   void onStorageReleased(RaftNode<?, ?> ended) {
     open.remove(ended.group(), ended);
   }
@@ -68,12 +66,10 @@ final class GroupRegistry implements OpenGroups {
     unclosed.remove(ended);
   }
 
-  /**
-   * Closes all nodes concurrently and rejects new ones.
-   *
-   * @param afterClose runs after the last node has closed, even if that is after the timeout
-   * @return whether all nodes closed within the timeout
-   */
+  /// Closes all nodes concurrently and rejects new ones.
+  ///
+  /// @param afterClose runs after the last node has closed, even if that is after the timeout
+  /// @return whether all nodes closed within the timeout
   boolean close(Duration timeout, Runnable afterClose, Executor executor) {
     List<RaftNode<?, ?>> nodes;
     synchronized (this) {

@@ -22,14 +22,12 @@ import java.util.concurrent.Executor;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A directory that stores many groups of one host in a single shared log, under a single lock.
- * Concurrent writes from different groups share one fsync, and a failed fsync halts all of the
- * groups. See docs/guide/multi-group.md.
- *
- * <p>Thread-safe and non-blocking. Futures complete on the callback executor, never exceptionally.
- * The directory is closed with its host.
- */
+/// A directory that stores many groups of one host in a single shared log, under a single lock.
+/// Concurrent writes from different groups share one fsync, and a failed fsync halts all of the
+/// groups. See docs/guide/multi-group.md.
+///
+/// Thread-safe and non-blocking. Futures complete on the callback executor, never exceptionally.
+/// The directory is closed with its host.
 public final class HostDirectory {
   private static final GuardedLogger LOG = GuardedLogger.of(HostDirectory.class);
 
@@ -86,54 +84,44 @@ public final class HostDirectory {
     }
   }
 
-  /**
-   * Returns the groups stored in this directory, whether or not they are open.
-   *
-   * @return the group IDs, sorted
-   */
+  /// Returns the groups stored in this directory, whether or not they are open.
+  ///
+  /// @return the group IDs, sorted
   public SortedSet<GroupId> groups() {
     return log.groups();
   }
 
-  /**
-   * Returns the storage provider for a group that the application opens itself.
-   *
-   * @param group the group ID
-   * @return the provider to pass to {@link GroupBuilder#storage}
-   */
+  /// Returns the storage provider for a group that the application opens itself.
+  ///
+  /// @param group the group ID
+  /// @return the provider to pass to [GroupBuilder#storage]
   public StorageProvider place(GroupId group) {
     return log.storageProvider(group);
   }
 
-  /**
-   * Returns the size of the shared log on disk.
-   *
-   * @return the size in bytes; after obsolete data has been reclaimed, at most twice {@link
-   *     #liveBytes} plus three segments, unless many entries are just under half a segment
-   */
+  /// Returns the size of the shared log on disk.
+  ///
+  /// @return the size in bytes; after obsolete data has been reclaimed, at most twice [#liveBytes]
+  ///   plus three segments, unless many entries are just under half a segment
   public long logBytes() {
     return log.bytes();
   }
 
-  /**
-   * Returns how much of the shared log is still needed.
-   *
-   * @return the bytes of entries that no snapshot covers, plus term, vote and bootstrap records
-   */
+  /// Returns how much of the shared log is still needed.
+  ///
+  /// @return the bytes of entries that no snapshot covers, plus term, vote and bootstrap records
   public long liveBytes() {
     return log.liveBytes();
   }
 
-  /**
-   * Opens all stored groups that are not open yet. To avoid an election storm, groups are opened
-   * only as fast as they find leaders, or about 20 per second if none does.
-   *
-   * <p>Under autopilot, first open all host directories of the host. After this call, autopilot
-   * replaces the replicas that no open directory stores, and retries each open that failed.
-   *
-   * @param progress receives the number of groups processed so far, on a host thread
-   * @return the groups that failed to open; all others are running
-   */
+  /// Opens all stored groups that are not open yet. To avoid an election storm, groups are opened
+  /// only as fast as they find leaders, or about 20 per second if none does.
+  ///
+  /// Under autopilot, first open all host directories of the host. After this call, autopilot
+  /// replaces the replicas that no open directory stores, and retries each open that failed.
+  ///
+  /// @param progress receives the number of groups processed so far, on a host thread
+  /// @return the groups that failed to open; all others are running
   public CompletableFuture<GroupsOutcome<GroupId>> resumeAll(IntConsumer progress) {
     return GroupsOutcome.of(replicas.resumeAll(progress), callbacks);
   }

@@ -9,10 +9,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Creates the metrics of a host's nodes. A group that fails to open has no node, so this class
- * reports it as halted until it opens, it is destroyed or the host closes. Thread-safe.
- */
+/// Creates the metrics of a host's nodes. A group that fails to open has no node, so this class
+/// reports it as halted until it opens, it is destroyed or the host closes. Thread-safe.
 final class HostMetrics {
   private final @Nullable RaftMetrics metrics;
   private final NodeId node;

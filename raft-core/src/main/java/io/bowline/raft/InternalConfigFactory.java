@@ -4,10 +4,7 @@ import io.bowline.raft.core.CoreConfig;
 import io.bowline.raft.runtime.exec.RuntimeConfig;
 import io.bowline.raft.storage.Identity;
 
-/**
- * Converts the public {@link RaftConfig} into the internal configurations of the core and the
- * runtime.
- */
+/// Converts the public [RaftConfig] into the internal configurations of the core and the runtime.
 final class InternalConfigFactory {
   private static final long IDLE_NANOS = 100_000_000L;
   private static final int MAX_MAILBOX_MESSAGES = 1 << 14;

@@ -14,12 +14,10 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Delivers a node's events to the application's {@link RaftListener}s on the callback executor.
- * Calls are made one at a time and in order, even if the executor is multi-threaded.
- */
+/// Delivers a node's events to the application's [RaftListener]s on the callback executor. Calls
+/// are made one at a time and in order, even if the executor is multi-threaded.
 final class ListenerAdapter implements NodeEventListener {
-  /** The events that may wait for a blocked listener. The newest describe the node best. */
+  /// The events that may wait for a blocked listener. The newest describe the node best.
   static final int MAX_WAITING_EVENTS = 4096;
 
   private final List<RaftListener> listeners;

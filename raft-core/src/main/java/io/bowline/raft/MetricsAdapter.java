@@ -6,7 +6,7 @@ import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.observe.NodeMetrics;
 import org.jspecify.annotations.Nullable;
 
-/** Forwards the runtime's metrics to the application's {@link RaftMetrics.Sink}. */
+/// Forwards the runtime's metrics to the application's [RaftMetrics.Sink].
 record MetricsAdapter(RaftMetrics.Sink sink) implements NodeMetrics.Sink {
   @Override
   public void set(String name, long value) {
@@ -43,7 +43,7 @@ record MetricsAdapter(RaftMetrics.Sink sink) implements NodeMetrics.Sink {
     sink.close();
   }
 
-  /** Creates the metrics of one node. They are disabled if {@code sink} is null or throws. */
+  /// Creates the metrics of one node. They are disabled if `sink` is null or throws.
   static NodeMetrics of(
       @Nullable RaftMetrics sink, GroupId group, NodeId node, UserCodeGuard guard) {
     NodeMetrics.Sink[] made = new NodeMetrics.Sink[1];

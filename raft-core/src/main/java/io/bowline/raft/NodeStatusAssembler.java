@@ -20,7 +20,7 @@ import java.util.Locale;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Builds a {@link NodeStatus} from the state of the core and the runtime. */
+/// Builds a [NodeStatus] from the state of the core and the runtime.
 record NodeStatusAssembler(
     NodeRuntime runtime,
     CoreStatus core,
@@ -28,7 +28,7 @@ record NodeStatusAssembler(
     RaftConfig config,
     @Nullable AutopilotStatus autopilot) {
 
-  /** A member's problem as its leader sees it. */
+  /// A member's problem as its leader sees it.
   private record Trouble(String code, String text) {}
 
   NodeStatus status() {

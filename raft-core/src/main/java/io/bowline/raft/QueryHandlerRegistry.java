@@ -17,7 +17,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Routes each typed query to the state machine's handler for its name. Immutable. */
+/// Routes each typed query to the state machine's handler for its name. Immutable.
 final class QueryHandlerRegistry {
   private static final QueryHandlerRegistry EMPTY = new QueryHandlerRegistry(Map.of());
 
@@ -27,9 +27,7 @@ final class QueryHandlerRegistry {
     this.handlers = handlers;
   }
 
-  /**
-   * Collects the state machine's handlers, if any, and adds duplicate names to {@code problems}.
-   */
+  /// Collects the state machine's handlers, if any, and adds duplicate names to `problems`.
   static QueryHandlerRegistry of(@Nullable StateMachine<?, ?> stateMachine, Problems problems) {
     if (!(stateMachine instanceof QueryableStateMachine<?, ?> queryable)) {
       return EMPTY;
@@ -44,7 +42,7 @@ final class QueryHandlerRegistry {
     return new QueryHandlerRegistry(handlers);
   }
 
-  /** Returns the call for a query from this process, without encoding the query. */
+  /// Returns the call for a query from this process, without encoding the query.
   @SuppressWarnings("unchecked") // Callers must use one pair of types for each query name.
   <Q, A, T> Callable<T> prepare(QueryType<Q, A> type, Q request, Function<A, T> toResult) {
     QueryType.Handler<Q, A> handler = (QueryType.Handler<Q, A>) handlers.get(type.name());
@@ -61,10 +59,8 @@ final class QueryHandlerRegistry {
     }
   }
 
-  /**
-   * Returns the call for a client's request, or null if the request is not a typed query. Without
-   * handlers no request is a typed query, so the command codec may use any bytes.
-   */
+  /// Returns the call for a client's request, or null if the request is not a typed query. Without
+  /// handlers no request is a typed query, so the command codec may use any bytes.
   @Nullable Callable<Payload> prepareEncoded(Payload query, WatchProtocol.@Nullable Request watch) {
     String name = handlers.isEmpty() ? null : QueryType.nameOf(query.view()).orElse(null);
     if (name == null) {
@@ -91,7 +87,7 @@ final class QueryHandlerRegistry {
                 : Payload.of(QueryHeapGuard.encodeReply(() -> type.replies().encode(reply))));
   }
 
-  /** Returns a {@link ViewCall} if the handler needs a view. Runs no user code. */
+  /// Returns a [ViewCall] if the handler needs a view. Runs no user code.
   private static <Q, A, T> Callable<T> prepare(
       QueryType.Handler<Q, A> handler, Supplier<Q> requests, BiFunction<Q, A, T> toResult) {
     BiFunction<Q, A, T> checked =
@@ -126,7 +122,7 @@ final class QueryHandlerRegistry {
         });
   }
 
-  /** Whether a client's request belongs to a watch. As above, that needs a handler. */
+  /// Whether a client's request belongs to a watch. As above, that needs a handler.
   boolean isWatch(Payload request) {
     return !handlers.isEmpty() && WatchProtocol.isRequest(request);
   }

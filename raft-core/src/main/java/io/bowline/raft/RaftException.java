@@ -3,35 +3,28 @@ package io.bowline.raft;
 import io.bowline.raft.host.common.HostException;
 import java.util.Arrays;
 
-/** Thrown when a host or node cannot be opened. The message gives the cause and the remedy. */
+/// Thrown when a host or node cannot be opened. The message gives the cause and the remedy.
 public final class RaftException extends Exception {
   private static final long serialVersionUID = 1L;
 
-  /** The causes that startup code may want to handle separately. */
+  /// The causes that startup code may want to handle separately.
   public enum Reason {
-    /** {@code resume} or {@code resumeDirectory} found no stored data. */
+    /// `resume` or `resumeDirectory` found no stored data.
     NO_DIRECTORY,
-    /**
-     * {@code bootstrap} or {@code join} found a directory that an earlier {@code bootstrap}
-     * created.
-     */
+    /// `bootstrap` or `join` found a directory that an earlier `bootstrap` created.
     MADE_BY_BOOTSTRAP,
-    /**
-     * {@code bootstrap} was called on a directory that is meant for joining an existing group.
-     * Either {@code join} or the {@code renew} command-line tool prepared it.
-     */
+    /// `bootstrap` was called on a directory that is meant for joining an existing group. Either
+    /// `join` or the `renew` command-line tool prepared it.
     MADE_BY_JOIN,
-    /** Any other cause; see the exception message. */
+    /// Any other cause; see the exception message.
     OTHER,
-    /**
-     * The directory is corrupt, and the leaders did not agree in time to {@linkplain
-     * RaftHost.Builder#rebuildFromPeers(java.time.Duration) rebuild} it. Its files are unchanged,
-     * and a later attempt may succeed.
-     */
+    /// The directory is corrupt, and the leaders did not agree in time to
+    /// [rebuild][RaftHost.Builder#rebuildFromPeers(java.time.Duration)] it. Its files are
+    /// unchanged, and a later attempt may succeed.
     REBUILD_NOT_AGREED
   }
 
-  /** The category of the failure. */
+  /// The category of the failure.
   private final Reason reason;
 
   RaftException(String message) {
@@ -48,16 +41,14 @@ public final class RaftException extends Exception {
     this.reason = Reason.OTHER;
   }
 
-  /**
-   * Returns the category of the failure.
-   *
-   * @return the reason; never null
-   */
+  /// Returns the category of the failure.
+  ///
+  /// @return the reason; never null
   public Reason reason() {
     return reason;
   }
 
-  /** Copies an internal exception. Wrapping it would hide the cause that callers inspect. */
+  /// Copies an internal exception. Wrapping it would hide the cause that callers inspect.
   static RaftException of(HostException failure) {
     Reason reason =
         switch (failure.reason()) {

@@ -69,18 +69,16 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A running replica of one Raft group, through which the application proposes commands and reads
- * state.
- *
- * <p>A reply that could change, such as an array or an {@code ArrayList}, is copied through its
- * codec, so the caller never shares it with the state machine.
- *
- * <p>Thread-safe. Only {@link #close} blocks.
- *
- * @param <C> the command and query type
- * @param <R> the reply type
- */
+/// A running replica of one Raft group, through which the application proposes commands and reads
+/// state.
+///
+/// A reply that could change, such as an array or an `ArrayList`, is copied through its codec, so
+/// the caller never shares it with the state machine.
+///
+/// Thread-safe. Only [#close] blocks.
+///
+/// @param <C> the command and query type
+/// @param <R> the reply type
 public final class RaftNode<C, R> implements AutoCloseable {
   private static final GuardedLogger LOG = GuardedLogger.of(RaftNode.class);
   static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(10);
@@ -104,15 +102,13 @@ public final class RaftNode<C, R> implements AutoCloseable {
   private final StatusRequests<NodeStatus> statusRequests;
   final StatusRequests<MembershipOutcome.Done> membershipRequests;
 
-  /** Whether the group opened the state machine, so that this node must close it. */
+  /// Whether the group opened the state machine, so that this node must close it.
   private final boolean ownsStateMachine;
 
   private volatile @Nullable CompletableFuture<?> stateMachineClosed;
 
-  /**
-   * Generates the random key that proves ownership of each new client session. The generator is not
-   * thread-safe, so callers synchronize on it.
-   */
+  /// Generates the random key that proves ownership of each new client session. The generator is
+  /// not thread-safe, so callers synchronize on it.
   private final RandomGenerator sessionKeys;
 
   RaftNode(
@@ -160,37 +156,32 @@ public final class RaftNode<C, R> implements AutoCloseable {
             () -> beginClose(CLOSE_TIMEOUT));
   }
 
-  /**
-   * Proposes a command, without retries (Raft paper §5.3, §8). Retrying after {@link
-   * Outcome.Unknown} may apply the command twice; use {@link #openClient} to retry safely.
-   *
-   * <p>If the proposal is refused immediately, the returned future is already complete. A callback
-   * that retries without a delay then recurses until the stack overflows, so schedule retries
-   * instead.
-   *
-   * @param command the command. Before this method returns, it is encoded and then decoded to check
-   *     that replicas can read it, so the caller may modify it afterwards. If the codec throws, it
-   *     is refused with {@link Refusal.Invalid}
-   * @return a future that completes on the callback executor within {@link
-   *     RaftConfig#proposalTimeout()}, never exceptionally. The proposal counts against {@link
-   *     RaftConfig#maxPendingProposals()} until the future's callbacks return, and they should not
-   *     block (see {@link RaftHost.Builder#callbackExecutor})
-   * @throws CommandTooLargeException if the encoded command exceeds {@link
-   *     RaftConfig#maxCommandBytes()}
-   */
+  /// Proposes a command, without retries (Raft paper §5.3, §8). Retrying after [Outcome.Unknown]
+  /// may apply the command twice; use [#openClient] to retry safely.
+  ///
+  /// If the proposal is refused immediately, the returned future is already complete. A callback
+  /// that retries without a delay then recurses until the stack overflows, so schedule retries
+  /// instead.
+  ///
+  /// @param command the command. Before this method returns, it is encoded and then decoded to
+  ///   check that replicas can read it, so the caller may modify it afterwards. If the codec
+  ///   throws, it is refused with [Refusal.Invalid]
+  /// @return a future that completes on the callback executor within
+  ///   [RaftConfig#proposalTimeout()], never exceptionally. The proposal counts against
+  ///   [RaftConfig#maxPendingProposals()] until the future's callbacks return, and they should not
+  ///   block (see [RaftHost.Builder#callbackExecutor])
+  /// @throws CommandTooLargeException if the encoded command exceeds [RaftConfig#maxCommandBytes()]
   public CompletableFuture<Outcome<R>> propose(C command) {
     return withEncodedCommand(command, bytes -> propose(EntryType.COMMAND, null, bytes));
   }
 
-  /**
-   * Proposes a typed command, without retries.
-   *
-   * @param type the command
-   * @param request encoded before this method returns
-   * @param <Q> the request type
-   * @param <A> the reply type
-   * @return the outcome, as described for {@link #propose(Object)}
-   */
+  /// Proposes a typed command, without retries.
+  ///
+  /// @param type the command
+  /// @param request encoded before this method returns
+  /// @param <Q> the request type
+  /// @param <A> the reply type
+  /// @return the outcome, as described for [#propose(Object)]
   public <Q, A> CompletableFuture<Outcome<A>> propose(CommandType<Q, A> type, Q request) {
     return proposeTyped(type, request, (C command) -> propose(command));
   }
@@ -204,13 +195,13 @@ public final class RaftNode<C, R> implements AutoCloseable {
         .thenApply(outcome -> outcome.map(reply -> ((Reply) reply).value(type)));
   }
 
-  /** Like {@link #propose}, but refuses the command unless this node leads the given term. */
+  /// Like [#propose], but refuses the command unless this node leads the given term.
   CompletableFuture<Outcome<R>> proposeInTerm(C command, long term, boolean isTick) {
     return withEncodedCommand(
         command, bytes -> propose(EntryType.COMMAND, null, bytes, term, isTick));
   }
 
-  /** Implements {@link BuiltInCommand.Proposer} for one term. */
+  /// Implements [BuiltInCommand.Proposer] for one term.
   @SuppressWarnings("unchecked") // Only services with typed commands have built-in ones.
   CompletableFuture<Outcome<R>> proposeBuiltIn(BuiltInCommand command, long term) {
     return withEncodedCommand(
@@ -232,7 +223,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
         });
   }
 
-  /** Registers the state machine's timers and the leader tasks. Called before the node starts. */
+  /// Registers the state machine's timers and the leader tasks. Called before the node starts.
   void addLeaderServices(
       @Nullable C tick, List<LeaderTask<C, R>> tasks, GuardedEnvironment environment) {
     if (tick != null && adapter.stateMachine() instanceof TimedStateMachine<C, R> timed) {
@@ -255,7 +246,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
     }
   }
 
-  /** Called before the node starts, and after {@link #addLeaderServices}. */
+  /// Called before the node starts, and after [#addLeaderServices].
   void addCallDispatchers(
       CallStore calls, List<CallPerformer<?, ?>> performers, GuardedEnvironment environment) {
     for (CallPerformer<?, ?> performer : performers) {
@@ -269,9 +260,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
     return CompletableFuture.allOf(leaderTasksStopped.toArray(CompletableFuture<?>[]::new));
   }
 
-  /**
-   * Encodes the command and passes the bytes to {@code then}. Returns a refusal if the codec fails.
-   */
+  /// Encodes the command and passes the bytes to `then`. Returns a refusal if the codec fails.
   CompletableFuture<Outcome<R>> withEncodedCommand(
       C command, Function<byte[], CompletableFuture<Outcome<R>>> then) {
     boolean interrupted = Thread.currentThread().isInterrupted();
@@ -322,87 +311,75 @@ public final class RaftNode<C, R> implements AutoCloseable {
     return proposal.outcome();
   }
 
-  /**
-   * Performs a linearizable read. This node must be the leader.
-   *
-   * @param query the query for the state machine
-   * @return the outcome, as described for {@link #read(Object, ReadMode)}
-   */
+  /// Performs a linearizable read. This node must be the leader.
+  ///
+  /// @param query the query for the state machine
+  /// @return the outcome, as described for [#read(Object, ReadMode)]
   public CompletableFuture<Outcome<R>> read(C query) {
     return read(query, ReadMode.linearizable());
   }
 
-  /**
-   * Queries the state machine with the given consistency (thesis §6.4). A read writes nothing to
-   * the log or the disk. The default linearizable mode and lease reads require the leader; any
-   * member serves the other modes.
-   *
-   * @param query passed to the state machine directly, without being encoded or copied
-   * @param mode how fresh the answer must be
-   * @return a future that completes with the answer or {@link Outcome.NotCommitted} within {@link
-   *     RaftConfig#proposalTimeout()}, never exceptionally. Its callbacks should not block (see
-   *     {@link RaftHost.Builder#callbackExecutor})
-   */
+  /// Queries the state machine with the given consistency (thesis §6.4). A read writes nothing to
+  /// the log or the disk. The default linearizable mode and lease reads require the leader; any
+  /// member serves the other modes.
+  ///
+  /// @param query passed to the state machine directly, without being encoded or copied
+  /// @param mode how fresh the answer must be
+  /// @return a future that completes with the answer or [Outcome.NotCommitted] within
+  ///   [RaftConfig#proposalTimeout()], never exceptionally. Its callbacks should not block (see
+  ///   [RaftHost.Builder#callbackExecutor])
   public CompletableFuture<Outcome<R>> read(C query, ReadMode mode) {
     return startRead(() -> adapter.queryLocally(query), mode, deadline());
   }
 
-  /**
-   * Performs a linearizable read of a typed query. This node must be the leader.
-   *
-   * @param type the query; refused with {@link Refusal.Invalid} if it has no handler
-   * @param request passed to the handler directly, without being encoded or copied
-   * @param <Q> the request type
-   * @param <A> the reply type
-   * @return the outcome, as described for {@link #read(Object, ReadMode)}
-   */
+  /// Performs a linearizable read of a typed query. This node must be the leader.
+  ///
+  /// @param type the query; refused with [Refusal.Invalid] if it has no handler
+  /// @param request passed to the handler directly, without being encoded or copied
+  /// @param <Q> the request type
+  /// @param <A> the reply type
+  /// @return the outcome, as described for [#read(Object, ReadMode)]
   public <Q, A> CompletableFuture<Outcome<A>> read(QueryType<Q, A> type, Q request) {
     return read(type, request, ReadMode.linearizable());
   }
 
-  /**
-   * Runs a typed query of a {@link QueryableStateMachine}.
-   *
-   * @param type the query; refused with {@link Refusal.Invalid} if it has no handler
-   * @param request passed to the handler directly, without being encoded or copied
-   * @param mode how fresh the answer must be
-   * @param <Q> the request type
-   * @param <A> the reply type
-   * @return the outcome, as described for {@link #read(Object, ReadMode)}
-   */
+  /// Runs a typed query of a [QueryableStateMachine].
+  ///
+  /// @param type the query; refused with [Refusal.Invalid] if it has no handler
+  /// @param request passed to the handler directly, without being encoded or copied
+  /// @param mode how fresh the answer must be
+  /// @param <Q> the request type
+  /// @param <A> the reply type
+  /// @return the outcome, as described for [#read(Object, ReadMode)]
   public <Q, A> CompletableFuture<Outcome<A>> read(QueryType<Q, A> type, Q request, ReadMode mode) {
     Objects.requireNonNull(type, "type");
     return startRead(adapter.prepareLocal(type, request, reply -> reply), mode, deadline());
   }
 
-  /**
-   * Runs a typed query on this replica's current state, however stale that is. It needs no leader.
-   *
-   * @param type the query; refused with {@link Refusal.Invalid} if it has no handler
-   * @param request passed to the handler directly, without being encoded or copied
-   * @param <Q> the request type
-   * @param <A> the reply type
-   * @return the outcome, as described for {@link #read(Object, ReadMode)}
-   */
+  /// Runs a typed query on this replica's current state, however stale that is. It needs no leader.
+  ///
+  /// @param type the query; refused with [Refusal.Invalid] if it has no handler
+  /// @param request passed to the handler directly, without being encoded or copied
+  /// @param <Q> the request type
+  /// @param <A> the reply type
+  /// @return the outcome, as described for [#read(Object, ReadMode)]
   public <Q, A> CompletableFuture<Outcome<A>> readStale(QueryType<Q, A> type, Q request) {
     // Without a bootstrap ID, a read in any mode is refused, with the reason.
     FoundingId id = runtime.bootstrapId();
     return read(type, request, id == null ? ReadMode.anyMember() : new ReadMode.AtLeast(id, 0));
   }
 
-  /**
-   * Runs a typed query with its own timeout, such as a scan that is {@linkplain
-   * QueryType#handledOnView handled on a view}. Cancelling the future cancels such a handler.
-   *
-   * @param type the query; refused with {@link Refusal.Invalid} if it has no handler
-   * @param request passed to the handler directly, without being encoded or copied
-   * @param mode how fresh the answer must be
-   * @param timeout replaces {@link RaftConfig#proposalTimeout()}; from 1 ms to 1 day
-   * @param <Q> the request type
-   * @param <A> the reply type
-   * @return the outcome, as described for {@link #read(Object, ReadMode)}
-   * @throws io.bowline.raft.model.ConfigException if the timeout is out of range
-   */
+  /// Runs a typed query with its own timeout, such as a scan that is [handled on a
+  /// view][QueryType#handledOnView]. Cancelling the future cancels such a handler.
+  ///
+  /// @param type the query; refused with [Refusal.Invalid] if it has no handler
+  /// @param request passed to the handler directly, without being encoded or copied
+  /// @param mode how fresh the answer must be
+  /// @param timeout replaces [RaftConfig#proposalTimeout()]; from 1 ms to 1 day
+  /// @param <Q> the request type
+  /// @param <A> the reply type
+  /// @return the outcome, as described for [#read(Object, ReadMode)]
+  /// @throws io.bowline.raft.model.ConfigException if the timeout is out of range
   public <Q, A> CompletableFuture<Outcome<A>> read(
       QueryType<Q, A> type, Q request, ReadMode mode, Duration timeout) {
     Objects.requireNonNull(type, "type");
@@ -413,35 +390,33 @@ public final class RaftNode<C, R> implements AutoCloseable {
     return startRead(adapter.prepareLocal(type, request, reply -> reply), mode, deadline);
   }
 
-  /**
-   * Runs a query on this member, and if its reply is not ready, waits until it is. It works like
-   * {@link RaftClient#await}, on the leader or any other member, and outlasts elections. Cancelling
-   * the future ends the watch.
-   *
-   * <pre>{@code
-   * node.await(CHANGES, new Since("jobs/", revision), Duration.ofMinutes(1))
-   *     .thenAccept(outcome -> outcome.ifCommitted(this::handle));
-   * }</pre>
-   *
-   * @param type a query from {@link QueryType#waitingOn}
-   * @param request passed to the handler directly, so it must not change until the outcome
-   * @param maxWait from zero to five minutes. After it, a last read returns the current reply,
-   *     <em>ready or not</em>
-   * @param <Q> the request type
-   * @param <A> the reply type
-   * @return a future that completes within {@code maxWait} plus {@link
-   *     RaftConfig#proposalTimeout()}, never exceptionally. It is refused if the last read fails,
-   *     and at once if the query throws, the node closes or is removed, or 16,384 local watches are
-   *     waiting. Its callbacks should not block (see {@link RaftHost.Builder#callbackExecutor})
-   * @throws io.bowline.raft.model.ConfigException if the query cannot wait, or {@code maxWait} is
-   *     out of range
-   */
+  /// Runs a query on this member, and if its reply is not ready, waits until it is. It works like
+  /// [RaftClient#await], on the leader or any other member, and outlasts elections. Cancelling the
+  /// future ends the watch.
+  ///
+  /// ```java
+  /// node.await(CHANGES, new Since("jobs/", revision), Duration.ofMinutes(1))
+  ///     .thenAccept(outcome -> outcome.ifCommitted(this::handle));
+  /// ```
+  ///
+  /// @param type a query from [QueryType#waitingOn]
+  /// @param request passed to the handler directly, so it must not change until the outcome
+  /// @param maxWait from zero to five minutes. After it, a last read returns the current reply,
+  ///   *ready or not*
+  /// @param <Q> the request type
+  /// @param <A> the reply type
+  /// @return a future that completes within `maxWait` plus [RaftConfig#proposalTimeout()], never
+  ///   exceptionally. It is refused if the last read fails, and at once if the query throws, the
+  ///   node closes or is removed, or 16,384 local watches are waiting. Its callbacks should not
+  ///   block (see [RaftHost.Builder#callbackExecutor])
+  /// @throws io.bowline.raft.model.ConfigException if the query cannot wait, or `maxWait` is out of
+  ///   range
   public <Q, A> CompletableFuture<Outcome<A>> await(
       QueryType<Q, A> type, Q request, Duration maxWait) {
     return await(type, request, maxWait, null);
   }
 
-  /** The first read is linearizable if {@code firstMode} is null. */
+  /// The first read is linearizable if `firstMode` is null.
   private <Q, A> CompletableFuture<Outcome<A>> await(
       QueryType<Q, A> type, Q request, Duration maxWait, @Nullable ReadMode firstMode) {
     WatchProtocol.checkArguments(type, maxWait);
@@ -456,53 +431,47 @@ public final class RaftNode<C, R> implements AutoCloseable {
         .start(() -> WatchProtocol.topicOf(type, request), maxWait.toNanos(), firstMode);
   }
 
-  /**
-   * Repeats {@link #await} on this member, as {@link RaftClient#follow(QueryType, Object,
-   * BiFunction)} describes. The subscriber should not block the callback executor.
-   *
-   * @param type a query from {@link QueryType#waitingOn}
-   * @param first the first request of each subscriber; must not change afterwards
-   * @param next returns the request that follows a reply, or null to complete the subscription
-   * @param <Q> the request type
-   * @param <A> the reply type
-   * @return a publisher of the replies that are ready
-   */
+  /// Repeats [#await] on this member, as [RaftClient#follow(QueryType, Object, BiFunction)]
+  /// describes. The subscriber should not block the callback executor.
+  ///
+  /// @param type a query from [QueryType#waitingOn]
+  /// @param first the first request of each subscriber; must not change afterwards
+  /// @param next returns the request that follows a reply, or null to complete the subscription
+  /// @param <Q> the request type
+  /// @param <A> the reply type
+  /// @return a publisher of the replies that are ready
   public <Q, A> Flow.Publisher<A> follow(
       QueryType<Q, A> type, Q first, BiFunction<Q, A, @Nullable Q> next) {
     return follow(type, first, next, WatchPublisher.DEFAULT_REFRESH);
   }
 
-  /**
-   * Like {@link #follow(QueryType, Object, BiFunction)}, with another interval than five seconds.
-   *
-   * @param type a query from {@link QueryType#waitingOn}
-   * @param first the first request of each subscriber; must not change afterwards
-   * @param next returns the request that follows a reply, or null to complete the subscription
-   * @param refresh how long a quiet watch waits before it reads and calls {@code next}; from 10 ms
-   *     to five minutes. Keep it well below the time for which the state machine keeps a change
-   * @param <Q> the request type
-   * @param <A> the reply type
-   * @return a publisher of the replies that are ready
-   */
+  /// Like [#follow(QueryType, Object, BiFunction)], with another interval than five seconds.
+  ///
+  /// @param type a query from [QueryType#waitingOn]
+  /// @param first the first request of each subscriber; must not change afterwards
+  /// @param next returns the request that follows a reply, or null to complete the subscription
+  /// @param refresh how long a quiet watch waits before it reads and calls `next`; from 10 ms to
+  ///   five minutes. Keep it well below the time for which the state machine keeps a change
+  /// @param <Q> the request type
+  /// @param <A> the reply type
+  /// @return a publisher of the replies that are ready
   public <Q, A> Flow.Publisher<A> follow(
       QueryType<Q, A> type, Q first, BiFunction<Q, A, @Nullable Q> next, Duration refresh) {
     return new WatchPublisher<>(
         type, first, next, refresh, (request, _) -> await(type, request, refresh));
   }
 
-  /**
-   * Repeats {@link #await} on this member without a quorum round for each reply, as {@link
-   * RaftClient#followMonotonic} describes. The replies never go back, but may be stale.
-   *
-   * @param type a query from {@link QueryType#waitingOn}
-   * @param first the first request of each subscriber; must not change afterwards
-   * @param next returns the request that follows a reply, or null to complete the subscription
-   * @param refresh how long a quiet watch waits before a linearizable read; from 10 ms to five
-   *     minutes
-   * @param <Q> the request type
-   * @param <A> the reply type
-   * @return a publisher of the replies that are ready
-   */
+  /// Repeats [#await] on this member without a quorum round for each reply, as
+  /// [RaftClient#followMonotonic] describes. The replies never go back, but may be stale.
+  ///
+  /// @param type a query from [QueryType#waitingOn]
+  /// @param first the first request of each subscriber; must not change afterwards
+  /// @param next returns the request that follows a reply, or null to complete the subscription
+  /// @param refresh how long a quiet watch waits before a linearizable read; from 10 ms to five
+  ///   minutes
+  /// @param <Q> the request type
+  /// @param <A> the reply type
+  /// @return a publisher of the replies that are ready
   public <Q, A> Flow.Publisher<A> followMonotonic(
       QueryType<Q, A> type, Q first, BiFunction<Q, A, @Nullable Q> next, Duration refresh) {
     return new WatchPublisher<>(
@@ -525,17 +494,15 @@ public final class RaftNode<C, R> implements AutoCloseable {
     return read.outcome();
   }
 
-  /**
-   * Returns a future that completes when enough of the current voters have applied an index. This
-   * node must be the leader. Voters report their progress in heartbeat replies, so completion can
-   * lag by up to two heartbeat intervals.
-   *
-   * @param index a log index, usually from an outcome; not negative
-   * @param reach how many voters must have applied it
-   * @return a future that never completes exceptionally. It yields the index on success, {@link
-   *     Refusal.NotYet} shortly before {@link RaftConfig#proposalTimeout()} expires, or {@link
-   *     Refusal.NotLeader} if this node is not the leader or steps down
-   */
+  /// Returns a future that completes when enough of the current voters have applied an index. This
+  /// node must be the leader. Voters report their progress in heartbeat replies, so completion can
+  /// lag by up to two heartbeat intervals.
+  ///
+  /// @param index a log index, usually from an outcome; not negative
+  /// @param reach how many voters must have applied it
+  /// @return a future that never completes exceptionally. It yields the index on success,
+  ///   [Refusal.NotYet] shortly before [RaftConfig#proposalTimeout()] expires, or
+  ///   [Refusal.NotLeader] if this node is not the leader or steps down
   public CompletableFuture<Outcome<Long>> watch(long index, Reach reach) {
     StackSpaceProbe.require();
     LocalAppliedIndexWatch watch =
@@ -553,12 +520,10 @@ public final class RaftNode<C, R> implements AutoCloseable {
     return watch.outcome();
   }
 
-  /**
-   * Opens a session, which makes retries safe (thesis §6.3).
-   *
-   * @return a future whose reply is the session. It never completes exceptionally, and its
-   *     callbacks should not block (see {@link RaftHost.Builder#callbackExecutor})
-   */
+  /// Opens a session, which makes retries safe (thesis §6.3).
+  ///
+  /// @return a future whose reply is the session. It never completes exceptionally, and its
+  ///   callbacks should not block (see [RaftHost.Builder#callbackExecutor])
   public CompletableFuture<Outcome<RaftSession<C, R>>> openSession() {
     StackSpaceProbe.require();
     SessionKey key = newSessionKey();
@@ -571,27 +536,24 @@ public final class RaftNode<C, R> implements AutoCloseable {
     return opening.outcome();
   }
 
-  /**
-   * Opens a client for this node's group. Unlike {@link #propose}, the client works on any member:
-   * it sends each command to the leader, and retries without applying it twice. Open one client,
-   * share it among threads, and close it before the host.
-   *
-   * @return a new client, configured as {@link #clientBuilder} describes
-   * @throws io.bowline.raft.model.ConfigException if the host's transport is not a {@link
-   *     ClientTransportProvider}, which the gRPC transport is
-   */
+  /// Opens a client for this node's group. Unlike [#propose], the client works on any member: it
+  /// sends each command to the leader, and retries without applying it twice. Open one client,
+  /// share it among threads, and close it before the host.
+  ///
+  /// @return a new client, configured as [#clientBuilder] describes
+  /// @throws io.bowline.raft.model.ConfigException if the host's transport is not a
+  ///   [ClientTransportProvider], which the gRPC transport is
   public RaftClient<C, R> openClient() {
     return clientBuilder().open();
   }
 
-  /**
-   * Returns a client builder with this node's group, codecs, member addresses, tracer, command size
-   * limit and transport credentials. With TLS, the client authenticates as this node. Timeouts are
-   * the client's defaults, or this node's if those are longer. The client refuses a group of the
-   * same name with another cluster or bootstrap ID; see {@link RaftClientBuilder#forReplica}.
-   *
-   * @return a new builder, whose settings you may change
-   */
+  /// Returns a client builder with this node's group, codecs, member addresses, tracer, command
+  /// size limit and transport credentials. With TLS, the client authenticates as this node.
+  /// Timeouts are the client's defaults, or this node's if those are longer. The client refuses a
+  /// group of the same name with another cluster or bootstrap ID; see
+  /// [RaftClientBuilder#forReplica].
+  ///
+  /// @return a new builder, whose settings you may change
   public RaftClientBuilder<C, R> clientBuilder() {
     // This host's address comes last. It is the only one known to a node that is still joining.
     List<String> addresses =
@@ -618,24 +580,20 @@ public final class RaftNode<C, R> implements AutoCloseable {
     return builder;
   }
 
-  /**
-   * Returns this node's administrative operations. Membership changes and leadership transfers work
-   * only on the leader.
-   *
-   * @return the operations, with a default timeout of one minute
-   */
+  /// Returns this node's administrative operations. Membership changes and leadership transfers
+  /// work only on the leader.
+  ///
+  /// @return the operations, with a default timeout of one minute
   public RaftAdmin admin() {
     return new RaftAdmin(this);
   }
 
-  /**
-   * Takes a snapshot now, even if none is due (Raft paper §7). It is written in the background,
-   * limited to {@link SnapshotConfig#bytesPerSecond()}. The call times out if a check, made once a
-   * minute, finds no progress. For a fixed timeout, use {@link RaftAdmin#snapshot}.
-   *
-   * @return a future that completes on the callback executor, never exceptionally: either after the
-   *     snapshot has been written and verified, or with the reason why none was taken
-   */
+  /// Takes a snapshot now, even if none is due (Raft paper §7). It is written in the background,
+  /// limited to [SnapshotConfig#bytesPerSecond()]. The call times out if a check, made once a
+  /// minute, finds no progress. For a fixed timeout, use [RaftAdmin#snapshot].
+  ///
+  /// @return a future that completes on the callback executor, never exceptionally: either after
+  ///   the snapshot has been written and verified, or with the reason why none was taken
   public CompletableFuture<SnapshotOutcome> snapshot() {
     return snapshot(null);
   }
@@ -657,10 +615,8 @@ public final class RaftNode<C, R> implements AutoCloseable {
     return host.environment().nanoTime() + config.proposalTimeout().toNanos();
   }
 
-  /**
-   * Processes a remote client's requests for this group. The caller must flush {@code replies}
-   * afterwards.
-   */
+  /// Processes a remote client's requests for this group. The caller must flush `replies`
+  /// afterwards.
   void handleClientRequests(
       List<ClientRequest> batch, ClientHandshakes handshakes, ReplyBuffer replies) {
     BlockedCallDetector.Call call = runtime.guard().watch("the command codec or the tracer");
@@ -696,91 +652,75 @@ public final class RaftNode<C, R> implements AutoCloseable {
     return autopilot == null ? null : autopilot.status(group, runtime);
   }
 
-  /**
-   * Returns the group to which this node belongs.
-   *
-   * @return the group ID
-   */
+  /// Returns the group to which this node belongs.
+  ///
+  /// @return the group ID
   public GroupId group() {
     return group;
   }
 
-  /**
-   * Returns whether this node believes that it is the leader, and its state has every command of
-   * earlier terms. {@link #leader} names this node earlier, as soon as it is elected. A deposed
-   * leader learns of that late, so use {@link GroupBuilder#whileLeader} and its fencing token for
-   * work that only one node may do.
-   *
-   * @return true from when it has applied the first entry of its term, until it learns of a newer
-   *     leader, loses its quorum, closes or halts
-   */
+  /// Returns whether this node believes that it is the leader, and its state has every command of
+  /// earlier terms. [#leader] names this node earlier, as soon as it is elected. A deposed leader
+  /// learns of that late, so use [GroupBuilder#whileLeader] and its fencing token for work that
+  /// only one node may do.
+  ///
+  /// @return true from when it has applied the first entry of its term, until it learns of a newer
+  ///   leader, loses its quorum, closes or halts
   public boolean isLeader() {
     return runtime.isReadyLeader();
   }
 
-  /**
-   * Returns the leader known to this node, for example to redirect a caller after {@link
-   * Refusal.NotLeader}. Never blocks, so it is safe in callbacks.
-   *
-   * @return the leader, which may be this node; null if none is known or this node has closed or
-   *     halted
-   */
+  /// Returns the leader known to this node, for example to redirect a caller after
+  /// [Refusal.NotLeader]. Never blocks, so it is safe in callbacks.
+  ///
+  /// @return the leader, which may be this node; null if none is known or this node has closed or
+  ///   halted
   public @Nullable NodeId leader() {
     return runtime.view().leader();
   }
 
-  /**
-   * Returns the group's application level as of this node's last applied entry. A command proposed
-   * from now on is applied at this level or higher. The value can lag, also after a restart, so
-   * {@link StateMachine#apply} must use {@link CommittedBatch#applicationLevel} instead. Never
-   * blocks.
-   *
-   * @return at least 1
-   */
+  /// Returns the group's application level as of this node's last applied entry. A command proposed
+  /// from now on is applied at this level or higher. The value can lag, also after a restart, so
+  /// [StateMachine#apply] must use [CommittedBatch#applicationLevel] instead. Never blocks.
+  ///
+  /// @return at least 1
   public int applicationLevel() {
     return runtime.applicationLevel();
   }
 
-  /**
-   * Returns the node's current status, or its final status if it has closed or halted. While 256
-   * calls are outstanding, further calls return the future of the last one.
-   *
-   * @return a future that completes on the callback executor. Its callbacks should not block (see
-   *     {@link RaftHost.Builder#callbackExecutor})
-   */
+  /// Returns the node's current status, or its final status if it has closed or halted. While 256
+  /// calls are outstanding, further calls return the future of the last one.
+  ///
+  /// @return a future that completes on the callback executor. Its callbacks should not block (see
+  ///   [RaftHost.Builder#callbackExecutor])
   public CompletableFuture<NodeStatus> status() {
     StackSpaceProbe.require();
     return statusRequests.request();
   }
 
-  /**
-   * Shuts down gracefully, like {@link #close(Duration)} with a timeout of 10 s. If the timeout
-   * expires, logs what the node is still waiting for. Idempotent.
-   *
-   * <p>To reopen the group, pass a new state machine to {@link RaftHost#group(GroupId,
-   * StateMachine)}. Only a {@link DurableState} may be passed again, once this node has closed.
-   */
+  /// Shuts down gracefully, like [#close(Duration)] with a timeout of 10 s. If the timeout expires,
+  /// logs what the node is still waiting for. Idempotent.
+  ///
+  /// To reopen the group, pass a new state machine to [RaftHost#group(GroupId, StateMachine)]. Only
+  /// a [DurableState] may be passed again, once this node has closed.
   @Override
   public void close() {
     close(CLOSE_TIMEOUT);
   }
 
-  /**
-   * Shuts down gracefully. A leader first reports that it is not serving, transfers leadership
-   * (thesis §3.10) and finishes the requests that it has accepted. That phase lasts at most 1.25
-   * election timeouts or half of the given timeout, whichever is shorter. Proposals still pending
-   * afterwards end as unknown.
-   *
-   * <p>Once the log is closed, its directory is unlocked and the group can be opened again. A hung
-   * disk write keeps the directory locked, because it could still modify the files. A full disk
-   * does not.
-   *
-   * @param timeout how long to wait
-   * @return true if the log is closed, its directory is unlocked, the last state machine call has
-   *     returned, and the leader tasks have ended. False on timeout: the shutdown then continues in
-   *     the background, the state machine may still be running, and {@link #unclosed} gives the
-   *     reason
-   */
+  /// Shuts down gracefully. A leader first reports that it is not serving, transfers leadership
+  /// (thesis §3.10) and finishes the requests that it has accepted. That phase lasts at most 1.25
+  /// election timeouts or half of the given timeout, whichever is shorter. Proposals still pending
+  /// afterwards end as unknown.
+  ///
+  /// Once the log is closed, its directory is unlocked and the group can be opened again. A hung
+  /// disk write keeps the directory locked, because it could still modify the files. A full disk
+  /// does not.
+  ///
+  /// @param timeout how long to wait
+  /// @return true if the log is closed, its directory is unlocked, the last state machine call has
+  ///   returned, and the leader tasks have ended. False on timeout: the shutdown then continues in
+  ///   the background, the state machine may still be running, and [#unclosed] gives the reason
   public boolean close(Duration timeout) {
     boolean closed = await(beginClose(timeout), timeout);
     if (!closed) {
@@ -814,11 +754,9 @@ public final class RaftNode<C, R> implements AutoCloseable {
     }
   }
 
-  /**
-   * Explains why this node is not fully closed yet.
-   *
-   * @return the storage location and what the node is waiting for; empty once it is closed
-   */
+  /// Explains why this node is not fully closed yet.
+  ///
+  /// @return the storage location and what the node is waiting for; empty once it is closed
   public Optional<String> unclosed() {
     String why = runtime.closeBlocker();
     if (why == null && !leaderTasksStopped().isDone()) {
@@ -831,12 +769,10 @@ public final class RaftNode<C, R> implements AutoCloseable {
     return why == null ? Optional.empty() : Optional.of(storageName + ": " + why);
   }
 
-  /**
-   * Starts a graceful shutdown and returns immediately.
-   *
-   * @return a future that completes on the callback executor when {@link #close(Duration)} would
-   *     return true
-   */
+  /// Starts a graceful shutdown and returns immediately.
+  ///
+  /// @return a future that completes on the callback executor when [#close(Duration)] would return
+  ///   true
   public CompletableFuture<@Nullable Void> closeAsync() {
     CompletableFuture<@Nullable Void> result = new CompletableFuture<>();
     CompletableFuture<?> _ =
@@ -845,10 +781,8 @@ public final class RaftNode<C, R> implements AutoCloseable {
     return result;
   }
 
-  /**
-   * Starts the shutdown. The future completes on one of the node's own threads, so user code, which
-   * might block that thread, must not be chained to it.
-   */
+  /// Starts the shutdown. The future completes on one of the node's own threads, so user code,
+  /// which might block that thread, must not be chained to it.
   CompletableFuture<?> beginClose(Duration timeout) {
     StackSpaceProbe.require();
     CompletableFuture<@Nullable Void> closed =
@@ -861,7 +795,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
             .thenRun(() -> host.nodes.onClosed(this)));
   }
 
-  /** Closing a database flushes it, so it needs a thread that may block. */
+  /// Closing a database flushes it, so it needs a thread that may block.
   private synchronized CompletableFuture<?> closeOwnedStateMachine() {
     if (stateMachineClosed == null) {
       stateMachineClosed =

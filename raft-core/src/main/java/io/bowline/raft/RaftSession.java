@@ -9,29 +9,24 @@ import io.bowline.raft.protocol.SessionKey;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * A client session that makes retries safe (thesis §6.3). A command that is proposed several times
- * with the same sequence number is applied once, and every retry receives the original reply. The
- * session expires after it has been idle for the group's session lifetime.
- *
- * <p>Thread-safe.
- *
- * @param <C> the command type
- * @param <R> the reply type
- */
+/// A client session that makes retries safe (thesis §6.3). A command that is proposed several times
+/// with the same sequence number is applied once, and every retry receives the original reply. The
+/// session expires after it has been idle for the group's session lifetime.
+///
+/// Thread-safe.
+///
+/// @param <C> the command type
+/// @param <R> the reply type
 public final class RaftSession<C, R> {
   private final RaftNode<C, R> node;
   private final long id;
   private final SessionKey key;
   private long nextSequence = 1;
 
-  /**
-   * The sequence numbers that may still be retried. The map and its values are guarded by {@code
-   * this}.
-   */
+  /// The sequence numbers that may still be retried. The map and its values are guarded by `this`.
   private final TreeMap<Long, Attempts> retryable = new TreeMap<>();
 
-  /** Counts the attempts of one command that are in flight or may have been applied. */
+  /// Counts the attempts of one command that are in flight or may have been applied.
   private static final class Attempts {
     int uncertain;
   }
@@ -42,45 +37,37 @@ public final class RaftSession<C, R> {
     this.key = key;
   }
 
-  /**
-   * Returns the random key that was chosen when this session opened. The ID and the key together
-   * identify the session, even after the node restarts.
-   */
+  /// Returns the random key that was chosen when this session opened. The ID and the key together
+  /// identify the session, even after the node restarts.
   SessionKey key() {
     return key;
   }
 
-  /**
-   * Returns the session ID, which is the index of the log entry that opened the session.
-   *
-   * @return at least 1
-   */
+  /// Returns the session ID, which is the index of the log entry that opened the session.
+  ///
+  /// @return at least 1
   public long id() {
     return id;
   }
 
-  /**
-   * Reserves a sequence number for a command that may be retried. It stays reserved until {@link
-   * #forget} is called.
-   *
-   * @return the next number, starting at 1
-   */
+  /// Reserves a sequence number for a command that may be retried. It stays reserved until
+  /// [#forget] is called.
+  ///
+  /// @return the next number, starting at 1
   public synchronized long nextSequence() {
     long sequence = nextSequence++;
     retryable.put(sequence, new Attempts());
     return sequence;
   }
 
-  /**
-   * Proposes or retries a command with a reserved sequence number. Attempts may overlap.
-   *
-   * @param sequence a number from {@link #nextSequence}; always use it with the same command
-   * @param command see {@link RaftNode#propose}
-   * @return see {@link RaftNode#propose}. {@link Outcome.NotCommitted} means that no attempt has
-   *     been applied so far. If this attempt is refused but another may have been applied, the
-   *     outcome is {@link Outcome.Unknown}
-   * @throws IllegalArgumentException if the number was never reserved or has been forgotten
-   */
+  /// Proposes or retries a command with a reserved sequence number. Attempts may overlap.
+  ///
+  /// @param sequence a number from [#nextSequence]; always use it with the same command
+  /// @param command see [RaftNode#propose]
+  /// @return see [RaftNode#propose]. [Outcome.NotCommitted] means that no attempt has been applied
+  ///   so far. If this attempt is refused but another may have been applied, the outcome is
+  ///   [Outcome.Unknown]
+  /// @throws IllegalArgumentException if the number was never reserved or has been forgotten
   public CompletableFuture<Outcome<R>> propose(long sequence, C command) {
     Attempts attempts = requireReserved(sequence);
     boolean[] began = {false};
@@ -108,11 +95,9 @@ public final class RaftSession<C, R> {
     return new SessionHeader(id, key, sequence, retryable.firstKey());
   }
 
-  /**
-   * Returns the outcome to report for one attempt of a command. A refusal promises that the command
-   * was not applied, so it is changed to {@code Unknown} if another attempt of the same command is
-   * in flight or may have been applied.
-   */
+  /// Returns the outcome to report for one attempt of a command. A refusal promises that the
+  /// command was not applied, so it is changed to `Unknown` if another attempt of the same command
+  /// is in flight or may have been applied.
   private synchronized Outcome<R> combineWithOtherAttempts(
       Attempts attempts, boolean began, Outcome<R> outcome) {
     if (outcome instanceof Outcome.NotCommitted<R>(Refusal.Invalid invalid, _)
@@ -130,13 +115,11 @@ public final class RaftSession<C, R> {
     return outcome;
   }
 
-  /**
-   * Proposes a command that the caller will not retry, with a sequence number that is reserved and
-   * released automatically.
-   *
-   * @param command see {@link RaftNode#propose}
-   * @return see {@link RaftNode#propose}
-   */
+  /// Proposes a command that the caller will not retry, with a sequence number that is reserved and
+  /// released automatically.
+  ///
+  /// @param command see [RaftNode#propose]
+  /// @return see [RaftNode#propose]
   public CompletableFuture<Outcome<R>> propose(C command) {
     long sequence = nextSequence();
     try {
@@ -147,27 +130,23 @@ public final class RaftSession<C, R> {
     }
   }
 
-  /**
-   * Proposes or retries a typed command with a reserved sequence number.
-   *
-   * @param sequence a number from {@link #nextSequence}; always use it with the same command
-   * @param type the command
-   * @param request encoded before this method returns
-   * @param <Q> the request type
-   * @param <A> the reply type
-   * @return see {@link #propose(long, Object)}
-   */
+  /// Proposes or retries a typed command with a reserved sequence number.
+  ///
+  /// @param sequence a number from [#nextSequence]; always use it with the same command
+  /// @param type the command
+  /// @param request encoded before this method returns
+  /// @param <Q> the request type
+  /// @param <A> the reply type
+  /// @return see [#propose(long, Object)]
   public <Q, A> CompletableFuture<Outcome<A>> propose(
       long sequence, CommandType<Q, A> type, Q request) {
     return RaftNode.proposeTyped(type, request, (C command) -> propose(sequence, command));
   }
 
-  /**
-   * Releases a sequence number that will not be retried, so that the group can discard its cached
-   * reply.
-   *
-   * @param sequence a number from {@link #nextSequence}
-   */
+  /// Releases a sequence number that will not be retried, so that the group can discard its cached
+  /// reply.
+  ///
+  /// @param sequence a number from [#nextSequence]
   public synchronized void forget(long sequence) {
     retryable.remove(sequence);
   }

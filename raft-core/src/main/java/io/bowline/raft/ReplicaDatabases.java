@@ -11,15 +11,13 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
-/**
- * Tracks where the replicas of a host's directories keep their databases, for the default of {@link
- * GroupFactory#destroyed}. Asking the factory again is the last resort, because it may create a
- * state machine, or may no longer know the group.
- *
- * <p>Thread-safe.
- */
+/// Tracks where the replicas of a host's directories keep their databases, for the default of
+/// [GroupFactory#destroyed]. Asking the factory again is the last resort, because it may create a
+/// state machine, or may no longer know the group.
+///
+/// Thread-safe.
 final class ReplicaDatabases {
-  /** The database of each replica that has opened and is not destroyed, or empty if it has none. */
+  /// The database of each replica that has opened and is not destroyed, or empty if it has none.
   private final Map<GroupId, Optional<Path>> opened = new ConcurrentHashMap<>();
 
   void onOpened(GroupBuilder<?, ?> replica) {
@@ -30,7 +28,7 @@ final class ReplicaDatabases {
     opened.remove(group);
   }
 
-  /** Durably empties the group's database. The directory stays, because it may be a mount point. */
+  /// Durably empties the group's database. The directory stays, because it may be a mount point.
   void empty(GroupId group, Supplier<GroupBuilder<?, ?>> description) throws IOException {
     Optional<Path> found = opened.get(group);
     Path database = (found != null ? found : databaseOf(description.get())).orElse(null);

@@ -24,7 +24,7 @@ import java.util.concurrent.Callable;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Adapts the application's state machine and codecs to the runtime's {@link Applier} interface. */
+/// Adapts the application's state machine and codecs to the runtime's [Applier] interface.
 record StateMachineAdapter<C, R>(
     StateMachine<C, R> stateMachine,
     Codec<C> commands,
@@ -209,7 +209,7 @@ record StateMachineAdapter<C, R>(
     };
   }
 
-  /** Adapts a {@link Snapshottable} to the runtime's snapshot interface. */
+  /// Adapts a [Snapshottable] to the runtime's snapshot interface.
   private record SnapshotAdapter(Snapshottable machine) implements Snapshots {
     @Override
     public Captured capture() throws Exception {
@@ -247,12 +247,12 @@ record StateMachineAdapter<C, R>(
     return typedQueries.isWatch(request);
   }
 
-  /** Runs a query for a caller in this process. */
+  /// Runs a query for a caller in this process.
   R queryLocally(C query) throws Exception {
     return copier.copyIfMutable(query(query), replies);
   }
 
-  /** Returns the call for a typed query from this process. */
+  /// Returns the call for a typed query from this process.
   <Q, A, T> Callable<T> prepareLocal(QueryType<Q, A> type, Q request, Function<A, T> toResult) {
     return typedQueries.prepare(
         type, request, reply -> toResult.apply(copier.copyIfMutable(reply, type.replies())));
@@ -266,7 +266,7 @@ record StateMachineAdapter<C, R>(
     return answer;
   }
 
-  /** Rejects null, because a user's codec may ignore the nullness annotations. */
+  /// Rejects null, because a user's codec may ignore the nullness annotations.
   private static byte[] requireEncoded(byte[] bytes, String what) {
     if (bytes == null) {
       throw new IllegalArgumentException("the codec " + what);

@@ -11,7 +11,7 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Implements {@link LeaderTask#onThread}. Immutable, so that groups can share it. */
+/// Implements [LeaderTask#onThread]. Immutable, so that groups can share it.
 final class ThreadLeaderTask<C, R> implements LeaderTask<C, R> {
   private static final GuardedLogger LOG = GuardedLogger.of(LeaderTask.class);
   private static final long MIN_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -34,13 +34,13 @@ final class ThreadLeaderTask<C, R> implements LeaderTask<C, R> {
     return run;
   }
 
-  /** One thread. Closing only interrupts it; {@link LeaderTaskRunner} waits for its exit. */
+  /// One thread. Closing only interrupts it; [LeaderTaskRunner] waits for its exit.
   final class Run implements AutoCloseable {
     final Thread thread = threads.newThread(this::runUntilDone);
     final CompletableFuture<@Nullable Void> exited = new CompletableFuture<>();
     private final Leadership<C, R> leadership;
 
-    /** Null if the application passed a {@link Leadership} of its own. */
+    /// Null if the application passed a [Leadership] of its own.
     private final @Nullable GuardedEnvironment environment;
 
     private volatile boolean closed;
@@ -81,7 +81,7 @@ final class ThreadLeaderTask<C, R> implements LeaderTask<C, R> {
       }
     }
 
-    /** A body may never return, so a restart counts as a success once it has run for a while. */
+    /// A body may never return, so a restart counts as a success once it has run for a while.
     private void runBody(boolean isRestart) throws Exception {
       Runnable cancelTimer =
           isRestart && environment != null

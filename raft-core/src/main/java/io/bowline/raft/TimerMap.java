@@ -17,29 +17,26 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The timers of an in-memory {@link TimedStateMachine}: a map from keys to deadlines in replicated
- * time, which iterates in firing order. Timers with equal deadlines fire in the order in which they
- * were set.
- *
- * <pre>{@code
- * expiries.schedule(key, batch.timeNanos(), Duration.ofSeconds(30)); // set or renew
- * expiries.remove(key); // cancel
- * expiries.removeDue(batch.timeNanos()).forEach(values::remove); // fire
- * }</pre>
- *
- * <p>For a snapshot, write the entries in iteration order. To restore it, {@link #put} them in that
- * order. Jackson does both for a field or record component declared as {@code TimerMap<K>}, if
- * {@code K} can be the key of a JSON object. Use {@code JacksonCodec.snapshotOf}, because {@code
- * encode} sorts maps by key, and a restored replica would then fire equal deadlines in another
- * order.
- *
- * <p>Changes take logarithmic time. The entries do not support {@code setValue}. Not thread-safe.
- *
- * @param <K> the key type; immutable, with {@code equals} and {@code hashCode}
- */
+/// The timers of an in-memory [TimedStateMachine]: a map from keys to deadlines in replicated time,
+/// which iterates in firing order. Timers with equal deadlines fire in the order in which they were
+/// set.
+///
+/// ```java
+/// expiries.schedule(key, batch.timeNanos(), Duration.ofSeconds(30)); // set or renew
+/// expiries.remove(key); // cancel
+/// expiries.removeDue(batch.timeNanos()).forEach(values::remove); // fire
+/// ```
+///
+/// For a snapshot, write the entries in iteration order. To restore it, [#put] them in that order.
+/// Jackson does both for a field or record component declared as `TimerMap<K>`, if `K` can be the
+/// key of a JSON object. Use `JacksonCodec.snapshotOf`, because `encode` sorts maps by key, and a
+/// restored replica would then fire equal deadlines in another order.
+///
+/// Changes take logarithmic time. The entries do not support `setValue`. Not thread-safe.
+///
+/// @param <K> the key type; immutable, with `equals` and `hashCode`
 public final class TimerMap<K> extends AbstractMap<K, Long> {
-  /** The sequence number only breaks ties, so it may differ among replicas after a restore. */
+  /// The sequence number only breaks ties, so it may differ among replicas after a restore.
   private record Timer<K>(K key, long deadline, long sequence) implements Comparable<Timer<K>> {
     @Override
     public int compareTo(Timer<K> other) {
@@ -54,38 +51,32 @@ public final class TimerMap<K> extends AbstractMap<K, Long> {
 
   private long lastSequence;
 
-  /** Creates an empty map. */
+  /// Creates an empty map.
   public TimerMap() {}
 
-  /**
-   * Creates a copy.
-   *
-   * @param timers the deadline of each key. Its iteration order decides among equal deadlines
-   */
+  /// Creates a copy.
+  ///
+  /// @param timers the deadline of each key. Its iteration order decides among equal deadlines
   public TimerMap(Map<? extends K, Long> timers) {
     putAll(timers);
   }
 
-  /**
-   * Sets a timer to fire after a delay, replacing any timer with the same key.
-   *
-   * @param key the timer's key
-   * @param nowNanos the current command's {@link CommittedBatch#timeNanos}
-   * @param delay any duration. A negative one counts as zero, and one that would overflow never
-   *     elapses, so that a client's value cannot make {@code apply} throw
-   */
+  /// Sets a timer to fire after a delay, replacing any timer with the same key.
+  ///
+  /// @param key the timer's key
+  /// @param nowNanos the current command's [CommittedBatch#timeNanos]
+  /// @param delay any duration. A negative one counts as zero, and one that would overflow never
+  ///   elapses, so that a client's value cannot make `apply` throw
   public void schedule(K key, long nowNanos, Duration delay) {
     long deadline = nowNanos + Math.max(0, TimeUnit.NANOSECONDS.convert(delay));
     put(key, deadline < nowNanos ? Long.MAX_VALUE : deadline);
   }
 
-  /**
-   * Sets a timer to fire at a deadline, replacing any timer with the same key.
-   *
-   * @param key the timer's key
-   * @param deadlineNanos a time on the clock of {@link CommittedBatch#timeNanos}
-   * @return the key's previous deadline, or null
-   */
+  /// Sets a timer to fire at a deadline, replacing any timer with the same key.
+  ///
+  /// @param key the timer's key
+  /// @param deadlineNanos a time on the clock of [CommittedBatch#timeNanos]
+  /// @return the key's previous deadline, or null
   @Override
   public @Nullable Long put(K key, Long deadlineNanos) {
     Timer<K> timer = new Timer<>(Objects.requireNonNull(key, "key"), deadlineNanos, ++lastSequence);
@@ -95,12 +86,10 @@ public final class TimerMap<K> extends AbstractMap<K, Long> {
     return previous;
   }
 
-  /**
-   * Cancels a timer.
-   *
-   * @param key the timer's key
-   * @return its deadline, or null if there was none
-   */
+  /// Cancels a timer.
+  ///
+  /// @param key the timer's key
+  /// @return its deadline, or null if there was none
   @Override
   public @Nullable Long remove(@Nullable Object key) {
     Timer<K> timer = byKey.remove(key);
@@ -111,13 +100,11 @@ public final class TimerMap<K> extends AbstractMap<K, Long> {
     return timer.deadline();
   }
 
-  /**
-   * Removes the timers that are due. Call it before each command.
-   *
-   * @param nowNanos the current command's {@link CommittedBatch#timeNanos}
-   * @return the keys whose deadline is at or before that time, in firing order. Later changes to
-   *     this map do not affect the list
-   */
+  /// Removes the timers that are due. Call it before each command.
+  ///
+  /// @param nowNanos the current command's [CommittedBatch#timeNanos]
+  /// @return the keys whose deadline is at or before that time, in firing order. Later changes to
+  ///   this map do not affect the list
   public List<K> removeDue(long nowNanos) {
     List<K> due = new ArrayList<>();
     while (isDue(nowNanos)) {
@@ -132,11 +119,9 @@ public final class TimerMap<K> extends AbstractMap<K, Long> {
     return !byDeadline.isEmpty() && byDeadline.first().deadline() <= nowNanos;
   }
 
-  /**
-   * Returns the earliest deadline, for {@link TimedStateMachine#nextDeadline}.
-   *
-   * @return the deadline, or empty if this map is empty
-   */
+  /// Returns the earliest deadline, for [TimedStateMachine#nextDeadline].
+  ///
+  /// @return the deadline, or empty if this map is empty
   public OptionalLong nextDeadline() {
     return isEmpty() ? OptionalLong.empty() : OptionalLong.of(byDeadline.first().deadline());
   }

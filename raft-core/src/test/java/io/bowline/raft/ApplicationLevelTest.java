@@ -30,11 +30,9 @@ import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that a restarted node recovers the application level (the version of the application's
- * behavior that the group has enabled) from its log, from a snapshot, or from a state machine that
- * persists its own state.
- */
+/// Tests that a restarted node recovers the application level (the version of the application's
+/// behavior that the group has enabled) from its log, from a snapshot, or from a state machine that
+/// persists its own state.
 class ApplicationLevelTest {
   private static final NodeId N1 = NodeId.of("n1");
   private static final Membership SINGLE_MEMBER = Membership.of(Member.voter(N1, "local:1"));
@@ -46,7 +44,7 @@ class ApplicationLevelTest {
   private final CrashDisk disk = new CrashDisk();
   private final RaftHost host;
 
-  /** One "command at level" line for each applied command, across all restarts. */
+  /// One "command at level" line for each applied command, across all restarts.
   private final List<String> applied = new CopyOnWriteArrayList<>();
 
   ApplicationLevelTest() throws RaftException {
@@ -83,10 +81,8 @@ class ApplicationLevelTest {
     }
   }
 
-  /**
-   * A state machine that keeps the library's bookkeeping records, such as the applied index, across
-   * a node restart.
-   */
+  /// A state machine that keeps the library's bookkeeping records, such as the applied index,
+  /// across a node restart.
   private final class Durable extends RecordingMachine implements DurableState {
     private final Map<String, StateRecord> records = new ConcurrentHashMap<>();
 
@@ -131,10 +127,8 @@ class ApplicationLevelTest {
     SingleNodeFixture.committed(node.propose(command));
   }
 
-  /**
-   * Bootstraps a group at application level 1, commits a command, raises the level and commits
-   * another command. Returns the log index of the entry that raised the level.
-   */
+  /// Bootstraps a group at application level 1, commits a command, raises the level and commits
+  /// another command. Returns the log index of the entry that raised the level.
   private long bootstrapAndRaiseLevel(RecordingMachine machine, boolean withSnapshot)
       throws RaftException {
     try (RaftNode<String, Long> node = group(machine, 1).bootstrap(SINGLE_MEMBER)) {
@@ -156,7 +150,7 @@ class ApplicationLevelTest {
     }
   }
 
-  /** Keeps an idle log from recording its commit index, as if the node had stopped before that. */
+  /// Keeps an idle log from recording its commit index, as if the node had stopped before that.
   private static RaftStorage withoutIdleCommitIndex(RaftStorage storage) {
     return (RaftStorage)
         Proxy.newProxyInstance(

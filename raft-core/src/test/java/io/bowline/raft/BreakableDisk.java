@@ -6,9 +6,9 @@ import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.util.concurrent.locks.LockSupport;
 
-/** A disk that a test can make full, or whose fsync calls it can stall or fail. */
+/// A disk that a test can make full, or whose fsync calls it can stall or fail.
 final class BreakableDisk extends InterceptingDisk {
-  /** The fault to inject. */
+  /// The fault to inject.
   enum Fault {
     NONE,
     FULL,

@@ -8,10 +8,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/**
- * Tests that a node keeps serving when a caller overflows its stack inside an API call. That
- * happens to callbacks that retry a refused request recursively.
- */
+/// Tests that a node keeps serving when a caller overflows its stack inside an API call. That
+/// happens to callbacks that retry a refused request recursively.
 @Tag("slow")
 class CallerStackOverflowTest {
   private static final int CALLERS = 100;
@@ -37,7 +35,7 @@ class CallerStackOverflowTest {
     }
   }
 
-  /** Recurses until the stack overflows, then calls the node from each frame while unwinding. */
+  /// Recurses until the stack overflows, then calls the node from each frame while unwinding.
   // The endless recursion and ignored futures deliberately imitate a buggy application.
   @SuppressWarnings({"FutureReturnValueIgnored", "InfiniteRecursion"})
   private static void callNearStackLimit(RaftNode<String, Long> node, AtomicInteger left) {

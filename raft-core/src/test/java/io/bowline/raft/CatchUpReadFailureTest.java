@@ -18,7 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests failures while the leader reads entries from disk for a lagging follower. */
+/// Tests failures while the leader reads entries from disk for a lagging follower.
 class CatchUpReadFailureTest {
   @TempDir Path root;
   private final AtomicReference<@Nullable Throwable> thrown = new AtomicReference<>();
@@ -40,7 +40,7 @@ class CatchUpReadFailureTest {
     members.close();
   }
 
-  /** Fails one read on a background thread. */
+  /// Fails one read on a background thread.
   private void failOnce() throws IOException {
     if (Thread.currentThread().getName().contains("-background-")) {
       Throwable failure = thrown.getAndSet(null);
@@ -54,11 +54,8 @@ class CatchUpReadFailureTest {
     }
   }
 
-  /**
-   * Disconnects a follower while commands commit, so that the leader must later read those entries
-   * from disk. Then makes that read throw {@code failure}, reconnects the follower and returns its
-   * ID.
-   */
+  /// Disconnects a follower while commands commit, so that the leader must later read those entries
+  /// from disk. Then makes that read throw `failure`, reconnects the follower and returns its ID.
   private String makeFollowerLag(Throwable failure) {
     String behind = members.follower();
     members.network().isolate(NodeId.of(behind));

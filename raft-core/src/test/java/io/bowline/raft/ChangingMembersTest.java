@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests membership changes in a running group, with real files and an in-process network. */
+/// Tests membership changes in a running group, with real files and an in-process network.
 @Timeout(120)
 class ChangingMembersTest {
   private static final NodeId N4 = NodeId.of("n4");
@@ -65,7 +65,7 @@ class ChangingMembersTest {
         .orElseThrow();
   }
 
-  /** A new member gets the earlier commands in a snapshot, and does not apply them. */
+  /// A new member gets the earlier commands in a snapshot, and does not apply them.
   private void assertHasTheLeadersCount(String id) {
     long count = members.leader().read("").join().orElseThrow();
     assertThat(members.node(id).read("", ReadMode.anyMember()).join().orElseThrow())

@@ -21,21 +21,17 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that cited design rules, page paths, Markdown links and their anchors all exist. */
+/// Checks that cited design rules, page paths, Markdown links and their anchors all exist.
 class CitationTest {
   private static final Path ROOT = Path.of("..");
 
-  /**
-   * The design documents that define numbered rules, which comments cite. Each rule has a heading
-   * that begins with its number.
-   */
+  /// The design documents that define numbered rules, which comments cite. Each rule has a heading
+  /// that begins with its number.
   private static final List<String> PAGES = List.of("durability", "identity", "protocol");
 
-  /**
-   * The name under which comments cite the design rules for the log that many groups share. These
-   * rules have no document of their own, so their headings in another document start with this
-   * name.
-   */
+  /// The name under which comments cite the design rules for the log that many groups share. These
+  /// rules have no document of their own, so their headings in another document start with this
+  /// name.
   private static final String SHARED_LOG = "host-directory";
 
   private static final String RULE = "(?:D-[a-z]|[A-Z]?[0-9]+)\\b";
@@ -61,26 +57,22 @@ class CitationTest {
   private static final Pattern EXPLICIT_ANCHOR = Pattern.compile("<a (?:id|name)=\"([^\"]+)\"");
   private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```");
 
-  /**
-   * Matches a design rule that is cited without its page name. Only storage rules can be found this
-   * way, because their numbers start with a letter.
-   */
+  /// Matches a design rule that is cited without its page name. Only storage rules can be found
+  /// this way, because their numbers start with a letter.
   private static final Pattern BARE = Pattern.compile("\\b(?:D-[a-i]|[OFP][0-9])\\b");
 
   private static final Pattern COMMENT =
       Pattern.compile("/\\*\\*?.*?\\*/|(?:[ \\t]*//[^\\n]*\\n)+", Pattern.DOTALL);
 
-  /**
-   * Files that may contain a rule number without a page name: the page that defines the rules, this
-   * test, and the seeded bugs, whose IDs look like rule numbers.
-   */
+  /// Files that may contain a rule number without a page name: the page that defines the rules,
+  /// this test, and the seeded bugs, whose IDs look like rule numbers.
   private static final String HAS_OTHER_NUMBERS =
       ".*(seeded-bugs.*|durability\\.md|CitationTest\\.java)";
 
-  /** A line break and comment prefix, which may occur in the middle of a citation. */
+  /// A line break and comment prefix, which may occur in the middle of a citation.
   private static final Pattern BREAK = Pattern.compile("\\s*\\n\\s*(?:\\*|///?|#)?\\s*");
 
-  /** Returns the contents of all source and documentation files, by relative path. */
+  /// Returns the contents of all source and documentation files, by relative path.
   private static Map<Path, String> texts() throws IOException {
     Map<Path, String> texts = new TreeMap<>();
     Files.walkFileTree(
@@ -118,7 +110,7 @@ class CitationTest {
     return rules;
   }
 
-  /** Returns the cited rules. A range such as "identity 2 to 4" yields its two ends. */
+  /// Returns the cited rules. A range such as "identity 2 to 4" yields its two ends.
   private static Set<String> cited(String text) {
     Set<String> cited = new TreeSet<>();
     Matcher citation = CITATION.matcher(BREAK.matcher(text).replaceAll(" "));
@@ -147,10 +139,8 @@ class CitationTest {
     assertThat(without).isEmpty();
   }
 
-  /**
-   * A comment that cites a design rule must name the document as well as the rule number, because
-   * each document numbers its rules separately.
-   */
+  /// A comment that cites a design rule must name the document as well as the rule number, because
+  /// each document numbers its rules separately.
   @Test
   void everyDesignRuleCitationNamesItsDocumentationPage() throws IOException {
     List<String> bare = new ArrayList<>();
@@ -170,7 +160,7 @@ class CitationTest {
     assertThat(bare).isEmpty();
   }
 
-  /** Returns each comment of a Java file, or the whole of another file, as a single line. */
+  /// Returns each comment of a Java file, or the whole of another file, as a single line.
   private static List<String> comments(Path file, String text) {
     if (!file.toString().endsWith(".java")) {
       return List.of(BREAK.matcher(text).replaceAll(" "));
@@ -205,7 +195,7 @@ class CitationTest {
     assertThat(missing).isEmpty();
   }
 
-  /** The logs and alerts of a release keep naming these headings after the code has changed. */
+  /// The logs and alerts of a release keep naming these headings after the code has changed.
   @Test
   void everyPageAndHeadingThatAReleaseNamesExists() throws IOException {
     String released = Files.readString(Path.of("src/test/resources/released-links.txt"));
@@ -291,7 +281,7 @@ class CitationTest {
     return broken;
   }
 
-  /** Returns a page's explicit anchors and those that GitHub derives from its headings. */
+  /// Returns a page's explicit anchors and those that GitHub derives from its headings.
   private static Set<String> anchors(Path page) throws IOException {
     String text = CODE_BLOCK.matcher(Files.readString(page)).replaceAll("");
     Set<String> anchors = new HashSet<>();

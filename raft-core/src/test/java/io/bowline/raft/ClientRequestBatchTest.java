@@ -37,10 +37,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests how a node handles remote client requests, including that it refuses clients of a different
- * group with the same name (identity.md rule 20).
- */
+/// Tests how a node handles remote client requests, including that it refuses clients of a
+/// different group with the same name (identity.md rule 20).
 class ClientRequestBatchTest {
   private static final GroupId GROUP = GroupId.of("sums");
   private static final FoundingId OTHER = new FoundingId(1, 2);
@@ -136,7 +134,7 @@ class ClientRequestBatchTest {
     }
   }
 
-  /** An undecodable command in the log would halt every replica permanently. */
+  /// An undecodable command in the log would halt every replica permanently.
   @Test
   void undecodableCommandIsRefusedBeforeAppend() throws Exception {
     Client client = new Client();
@@ -153,10 +151,8 @@ class ClientRequestBatchTest {
     assertThat(node.propose("5").get()).isInstanceOf(Outcome.Committed.class);
   }
 
-  /**
-   * An {@code OutOfMemoryError} from the codec must halt the node without propagating to the
-   * calling thread, which belongs to the transport and also serves other groups.
-   */
+  /// An `OutOfMemoryError` from the codec must halt the node without propagating to the calling
+  /// thread, which belongs to the transport and also serves other groups.
   @Test
   void outOfMemoryInCodecHaltsNodeButSparesTransportThread() throws Exception {
     Client client = new Client();
@@ -193,11 +189,9 @@ class ClientRequestBatchTest {
     }
   }
 
-  /**
-   * Sends a request without a handshake, to an existing or an unknown group. Either is refused
-   * immediately, on the transport's thread. Sending that refusal throws, and the exception must not
-   * reach the transport.
-   */
+  /// Sends a request without a handshake, to an existing or an unknown group. Either is refused
+  /// immediately, on the transport's thread. Sending that refusal throws, and the exception must
+  /// not reach the transport.
   @ParameterizedTest
   @ValueSource(strings = {"sums", "unknown"})
   void exceptionWhileSendingAReplyDoesNotPropagateToTheTransportThread(String group) {
@@ -224,7 +218,7 @@ class ClientRequestBatchTest {
     assertThat(node.propose("5").get()).isInstanceOf(Outcome.Committed.class);
   }
 
-  /** A client cannot use a session unless it knows the session key. */
+  /// A client cannot use a session unless it knows the session key.
   @Test
   void commandWithWrongSessionKeyHasNoEffect() throws Exception {
     RaftSession<String, Long> session =
@@ -275,7 +269,7 @@ class ClientRequestBatchTest {
     return new ClientRequest.Query(id, GROUP, TIMEOUT, bytes("sum"));
   }
 
-  /** A codec that fails to decode the commands "bad" and "huge". */
+  /// A codec that fails to decode the commands "bad" and "huge".
   private static final class FailingCodec implements Codec<String> {
     @Override
     public byte[] encode(String value) {
@@ -295,7 +289,7 @@ class ClientRequestBatchTest {
     }
   }
 
-  /** A fake client connection that records its replies. */
+  /// A fake client connection that records its replies.
   private class Client implements ReplySink {
     final ClientHandshakes handshakes = new ClientHandshakes();
     private final LinkedBlockingQueue<ClientReply> replies = new LinkedBlockingQueue<>();

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests closing a node with a timeout that does not fit into a long of nanoseconds. */
+/// Tests closing a node with a timeout that does not fit into a long of nanoseconds.
 @Timeout(60)
 class CloseTimeoutTest {
   @Test

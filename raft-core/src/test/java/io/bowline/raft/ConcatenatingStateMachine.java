@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 
-/** A state machine whose state is the concatenation of its commands. It replies with that state. */
+/// A state machine whose state is the concatenation of its commands. It replies with that state.
 class ConcatenatingStateMachine implements StateMachine<String, String>, Snapshottable {
   volatile String journal = "";
 
@@ -42,11 +42,9 @@ class ConcatenatingStateMachine implements StateMachine<String, String>, Snapsho
     journal = new String(state.readAllBytes(), UTF_8);
   }
 
-  /**
-   * A variant that can save its state to a text file. The first line holds the concatenated
-   * commands. Each further line holds one of the library's bookkeeping records as {@code key=value}
-   * in hex.
-   */
+  /// A variant that can save its state to a text file. The first line holds the concatenated
+  /// commands. Each further line holds one of the library's bookkeeping records as `key=value` in
+  /// hex.
   static final class Durable extends ConcatenatingStateMachine implements DurableState {
     private static final HexFormat HEX = HexFormat.of();
     private final Map<String, String> records = new ConcurrentSkipListMap<>();

@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.function.Consumer;
 
-/** A state machine that counts commands, with test hooks for apply, query and snapshot. */
+/// A state machine that counts commands, with test hooks for apply, query and snapshot.
 final class CountingMachine implements StateMachine<String, Long>, Snapshottable {
   volatile Consumer<String> onApply = _ -> {};
   volatile Consumer<String> onQuery = _ -> {};

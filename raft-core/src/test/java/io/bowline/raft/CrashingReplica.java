@@ -19,10 +19,8 @@ import java.nio.file.Path;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * A sole voter that counts commands in virtual time, in either storage layout. A test crashes it by
- * starting another one on a copy of its disk.
- */
+/// A sole voter that counts commands in virtual time, in either storage layout. A test crashes it
+/// by starting another one on a copy of its disk.
 final class CrashingReplica implements AutoCloseable {
   static final Path DIRECTORY = Path.of("/data");
 
@@ -72,7 +70,7 @@ final class CrashingReplica implements AutoCloseable {
     environment.advance(MILLI);
   }
 
-  /** Starts a replica on the disk. Returns its count, or nothing if it refuses to start. */
+  /// Starts a replica on the disk. Returns its count, or nothing if it refuses to start.
   static OptionalLong countAfterStart(Layout layout, CrashDisk disk) throws IOException {
     try (CrashingReplica started = new CrashingReplica(layout, disk)) {
       return OptionalLong.of(started.write(1) - 1);
@@ -87,7 +85,7 @@ final class CrashingReplica implements AutoCloseable {
         .replies(Codec.int64());
   }
 
-  /** Commits a command of this size, and returns the new count. */
+  /// Commits a command of this size, and returns the new count.
   long write(int bytes) {
     CompletableFuture<Outcome<Long>> outcome = node.propose("x".repeat(bytes));
     environment.advance(MILLI);

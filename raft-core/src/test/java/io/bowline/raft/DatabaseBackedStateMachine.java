@@ -12,7 +12,7 @@ import java.util.List;
 import org.h2.mvstore.MVMap;
 import org.h2.mvstore.MVStore;
 
-/** Keeps a command count and an order-sensitive checksum in an embedded database. */
+/// Keeps a command count and an order-sensitive checksum in an embedded database.
 final class DatabaseBackedStateMachine
     implements StateMachine<String, Long>, DurableState, AutoCloseable {
   private static final HexFormat HEX = HexFormat.of();
@@ -24,7 +24,7 @@ final class DatabaseBackedStateMachine
   volatile int applied;
   volatile int restored;
 
-  /** {@code crashPoint} runs at each point where a test may simulate a crash. */
+  /// `crashPoint` runs at each point where a test may simulate a crash.
   DatabaseBackedStateMachine(Path file, Runnable crashPoint) {
     this.database = new MVStore.Builder().fileName(file.toString()).autoCommitDisabled().open();
     this.numbers = database.openMap("numbers");
@@ -106,10 +106,8 @@ final class DatabaseBackedStateMachine
     };
   }
 
-  /**
-   * Restores the snapshot in two database transactions, so that tests can crash between them. A
-   * real state machine with a large state would also need several.
-   */
+  /// Restores the snapshot in two database transactions, so that tests can crash between them. A
+  /// real state machine with a large state would also need several.
   @Override
   public void restore(InputStream state) throws IOException {
     DataInputStream data = new DataInputStream(state);

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the default of {@link GroupFactory#destroyed}. */
+/// Tests the default of [GroupFactory#destroyed].
 class DestroyedDatabaseTest {
   private static final NodeId SELF = NodeId.of("n1");
   private static final GroupId TENANT = GroupId.of("tenant");

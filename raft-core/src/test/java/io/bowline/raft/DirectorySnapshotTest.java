@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class DirectorySnapshotTest {
-  /** The bytes of {@link #createGoldenDirectory}, which every later release must read. */
+  /// The bytes of [#createGoldenDirectory], which every later release must read.
   private static final Path GOLDEN =
       Path.of("src/test/resources/golden/storage/directory-snapshot.hex");
 
@@ -89,7 +89,7 @@ class DirectorySnapshotTest {
     }
   }
 
-  /** Without checksums, a changed byte may describe another directory, but never another place. */
+  /// Without checksums, a changed byte may describe another directory, but never another place.
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("seeds")
   void changedEntryFailsCleanlyOrStaysInsideTheTarget(int seed) throws IOException {
@@ -218,7 +218,7 @@ class DirectorySnapshotTest {
     assertThat(outside).exists();
   }
 
-  /** The file is sparse, and the copy is only counted, so the test needs no disk space. */
+  /// The file is sparse, and the copy is only counted, so the test needs no disk space.
   @Test
   @Tag("long")
   void keepsAFileOver4GiB() throws IOException {
@@ -298,7 +298,7 @@ class DirectorySnapshotTest {
     }
   }
 
-  /** Maps each file to its bytes, and each directory's name with a slash to none. */
+  /// Maps each file to its bytes, and each directory's name with a slash to none.
   private static Map<String, ByteBuffer> contents(Path directory) throws IOException {
     Map<String, ByteBuffer> found = new TreeMap<>();
     try (Stream<Path> paths = Files.walk(directory)) {

@@ -30,9 +30,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests that a state machine in an embedded database never skips or repeats an entry after a crash.
- */
+/// Tests that a state machine in an embedded database never skips or repeats an entry after a
+/// crash.
 @Timeout(120)
 class DurableStateTest {
   private static final NodeId SELF = NodeId.of("n1");
@@ -42,7 +41,7 @@ class DurableStateTest {
   private final LoopbackNetwork network = new LoopbackNetwork();
   private final List<AutoCloseable> opened = new ArrayList<>();
 
-  /** A node and its database, both in one directory. */
+  /// A node and its database, both in one directory.
   private record RunningNode(
       RaftHost host, DatabaseBackedStateMachine machine, RaftNode<String, Long> node) {
     void close() {
@@ -51,7 +50,7 @@ class DurableStateTest {
     }
   }
 
-  /** Optional methods were added to the interface after applications had implemented it. */
+  /// Optional methods were added to the interface after applications had implemented it.
   @Test
   void interfaceDoesNotClaimTheUsualNamesOfAnApplicationsOwnMethods() {
     assertThat(DurableState.class.getMethods())
@@ -99,7 +98,7 @@ class DurableStateTest {
     network.close();
   }
 
-  /** Copies the files as they are now, which simulates killing the process. */
+  /// Copies the files as they are now, which simulates killing the process.
   private Path copy(Path directory, String name) {
     Path to = root.resolve(name);
     // Copy the database before the Raft log, so that the copied database never contains an entry
@@ -206,11 +205,9 @@ class DurableStateTest {
     }
   }
 
-  /**
-   * Simulates a crash halfway through restoring a snapshot, and then deletes all snapshots. The
-   * node still has its whole log but must apply none of it, because the half-restored state
-   * corresponds to no log index.
-   */
+  /// Simulates a crash halfway through restoring a snapshot, and then deletes all snapshots. The
+  /// node still has its whole log but must apply none of it, because the half-restored state
+  /// corresponds to no log index.
   @Test
   void noEntryIsAppliedToPartlyRestoredState() throws Exception {
     Path directory = root.resolve("a");

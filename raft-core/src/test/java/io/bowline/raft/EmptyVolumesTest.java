@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that {@code bootstrapOrResume} forms a group only on request. */
+/// Tests that `bootstrapOrResume` forms a group only on request.
 class EmptyVolumesTest {
   private static final String REMEDY = "run 'bowline admin bootstrap'";
 
@@ -71,7 +71,7 @@ class EmptyVolumesTest {
     }
   }
 
-  /** Only n1 can create the bootstrap record, and it could once it has met the others. */
+  /// Only n1 can create the bootstrap record, and it could once it has met the others.
   private void assertWaiting() {
     FoundingStatus status =
         await()

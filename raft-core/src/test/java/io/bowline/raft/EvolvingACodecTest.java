@@ -24,12 +24,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Upgrades a service with a binary codec, on a voter and a learner. */
+/// Upgrades a service with a binary codec, on a voter and a learner.
 class EvolvingACodecTest {
   private static final NodeId N1 = NodeId.of("n1");
   private static final NodeId N2 = NodeId.of("n2");
 
-  /** The old version's codec. It throws on a newer command, which would halt its node. */
+  /// The old version's codec. It throws on a newer command, which would halt its node.
   private static final Codec<Add> FIRST_CODEC =
       Codec.of(
           Stock::encode,
@@ -49,7 +49,7 @@ class EvolvingACodecTest {
     network.close();
   }
 
-  /** Stops the node if it is running, and returns a builder for the old application version. */
+  /// Stops the node if it is running, and returns a builder for the old application version.
   private GroupBuilder<Add, Long> oldVersion(NodeId id) throws RaftException {
     if (hosts.containsKey(id)) {
       Objects.requireNonNull(hosts.remove(id)).close();
@@ -80,10 +80,8 @@ class EvolvingACodecTest {
             SingleNodeFixture.outcome(node.read(new Add("", 1))) instanceof Outcome.Committed);
   }
 
-  /**
-   * Adds {@code count} units of an item to the stock and returns the replies. The number of
-   * commands that this takes depends on which command format the group has enabled.
-   */
+  /// Adds `count` units of an item to the stock and returns the replies. The number of commands
+  /// that this takes depends on which command format the group has enabled.
   private static List<Long> add(RaftNode<Add, Long> node, String item, int count) {
     return Stock.commandsFor(node, item, count).stream()
         .map(add -> SingleNodeFixture.committed(node.propose(add)))

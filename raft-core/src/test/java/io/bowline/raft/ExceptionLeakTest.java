@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests that an exception's message, which may quote a row, reaches only the node's log. */
+/// Tests that an exception's message, which may quote a row, reaches only the node's log.
 class ExceptionLeakTest {
   private static final String ROW = "a stored password";
 

@@ -46,23 +46,21 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Injects each kind of failure into every method of the listener, metrics, executor and disk
- * interfaces, which applications can implement. A failure must affect only that call, or at worst
- * halt that node with the real cause. {@code ROWS} must list the expected effect for every method.
- * {@link StateMachineFailureTest} covers state machines and codecs.
- */
+/// Injects each kind of failure into every method of the listener, metrics, executor and disk
+/// interfaces, which applications can implement. A failure must affect only that call, or at worst
+/// halt that node with the real cause. `ROWS` must list the expected effect for every method.
+/// [StateMachineFailureTest] covers state machines and codecs.
 @Tag("slow")
 class ExtensionPointFailureTest {
-  /** The expected effect of a failure on the node. */
+  /// The expected effect of a failure on the node.
   enum ExpectedEffect {
-    /** The node keeps running, and serves again once the fault is cleared. */
+    /// The node keeps running, and serves again once the fault is cleared.
     SERVES,
-    /** The node keeps running, or halts and reports the exception. Its files stay intact. */
+    /// The node keeps running, or halts and reports the exception. Its files stay intact.
     MAY_HALT
   }
 
-  /** The ways in which user code can misbehave. */
+  /// The ways in which user code can misbehave.
   enum Fault {
     THROWS,
     FAILS,
@@ -117,7 +115,7 @@ class ExtensionPointFailureTest {
   private volatile Fault fault = Fault.THROWS;
   private final AtomicInteger injections = new AtomicInteger();
 
-  /** Opens a healthy node in the same process, which the faults must not affect. */
+  /// Opens a healthy node in the same process, which the faults must not affect.
   @BeforeAll
   static void openHealthyNode() throws Exception {
     OneNodeGroups owner = new OneNodeGroups(healthyDirectory);
@@ -205,7 +203,7 @@ class ExtensionPointFailureTest {
     assertThat(sink.closed).hasValue(1);
   }
 
-  /** Combines each method with each fault that applies to it. Only executors can reject tasks. */
+  /// Combines each method with each fault that applies to it. Only executors can reject tasks.
   static Stream<Object[]> methodsAndFaults() {
     return ROWS.keySet().stream()
         .flatMap(row -> Stream.of(Fault.values()).map(fault -> new Object[] {row, fault}))
@@ -213,10 +211,8 @@ class ExtensionPointFailureTest {
         .filter(pair -> pair[1] != Fault.BLOCKS || isBlockable((String) pair[0]));
   }
 
-  /**
-   * Whether the test may make the named method block. Executor methods are excluded, because a node
-   * that cannot run any task has no behavior to check.
-   */
+  /// Whether the test may make the named method block. Executor methods are excluded, because a
+  /// node that cannot run any task has no behavior to check.
   private static boolean isBlockable(String row) {
     return !row.endsWith(".execute");
   }
@@ -250,10 +246,8 @@ class ExtensionPointFailureTest {
     }
   }
 
-  /**
-   * Injects the configured fault into a future's callback. Does nothing on the test's own thread,
-   * where the callback runs if the future was already complete when it was attached.
-   */
+  /// Injects the configured fault into a future's callback. Does nothing on the test's own thread,
+  /// where the callback runs if the future was already complete when it was attached.
   private void injectCallbackFault(Thread owner) {
     if (!Thread.currentThread().equals(owner)) {
       injectFault("Callback.run");
@@ -271,7 +265,7 @@ class ExtensionPointFailureTest {
     }
   }
 
-  /** Returns a proxy that injects the configured fault before it delegates. */
+  /// Returns a proxy that injects the configured fault before it delegates.
   private <T> T faulty(Class<T> type, T healthy) {
     return type.cast(
         Proxy.newProxyInstance(
@@ -315,9 +309,7 @@ class ExtensionPointFailureTest {
     }
   }
 
-  /**
-   * An environment whose executors inject the configured fault. Only the node under test uses it.
-   */
+  /// An environment whose executors inject the configured fault. Only the node under test uses it.
   private final class FaultyEnvironment extends ForwardingEnvironment {
     FaultyEnvironment(NodeEnvironment healthy) {
       super(healthy);

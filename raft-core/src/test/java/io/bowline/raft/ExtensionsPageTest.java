@@ -23,10 +23,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks that docs/guide/extensions.md lists every extension point, that each has a test of its
- * failures, and that the tests which the contributors' pages name exist.
- */
+/// Checks that docs/guide/extensions.md lists every extension point, that each has a test of its
+/// failures, and that the tests which the contributors' pages name exist.
 class ExtensionsPageTest {
   private static final Path ROOT = Path.of("..");
   private static final Path PAGE = ROOT.resolve("docs/guide/extensions.md");
@@ -34,10 +32,10 @@ class ExtensionsPageTest {
   private static final Pattern TEST =
       Pattern.compile("`([A-Z]\\w+(?:Test|Properties|Rules))(?:#(\\w+))?`");
 
-  /** Extension points that have no Bowline interface: future callbacks and the logging backend. */
+  /// Extension points that have no Bowline interface: future callbacks and the logging backend.
   private static final List<String> WITHOUT_AN_INTERFACE = List.of("callback", "Logger");
 
-  /** The tests in which each extension point throws or blocks. */
+  /// The tests in which each extension point throws or blocks.
   private static final Map<String, List<String>> FAILURE_TESTS =
       Map.ofEntries(
           testedBy("StateMachine", "StateMachineFailureTest", "OverloadTest"),
@@ -74,10 +72,8 @@ class ExtensionsPageTest {
     return Map.entry(extensionPoint, List.of(tests));
   }
 
-  /**
-   * Finds the interfaces that users can implement: builder parameters and the types that those
-   * return.
-   */
+  /// Finds the interfaces that users can implement: builder parameters and the types that those
+  /// return.
   private static Set<Class<?>> extensionPoints() {
     ArrayDeque<Class<?>> next = new ArrayDeque<>();
     for (Class<?> builder :
@@ -128,7 +124,7 @@ class ExtensionsPageTest {
         : outer.getSimpleName() + "." + type.getSimpleName();
   }
 
-  /** Returns the rows of the page's table of extension points, keyed by their first cell. */
+  /// Returns the rows of the page's table of extension points, keyed by their first cell.
   private static Map<String, String> table(Path page) throws IOException {
     Map<String, String> rows = new TreeMap<>();
     boolean within = false;
@@ -176,7 +172,7 @@ class ExtensionsPageTest {
     }
   }
 
-  /** Asserts that every test named in the text exists, and returns how many it names. */
+  /// Asserts that every test named in the text exists, and returns how many it names.
   private static int checkNamedTests(String text, Map<String, String> sources) {
     Matcher test = TEST.matcher(text);
     int named = 0;
@@ -192,7 +188,7 @@ class ExtensionsPageTest {
     return named;
   }
 
-  /** Returns the test sources, keyed by class name. */
+  /// Returns the test sources, keyed by class name.
   private static Map<String, String> sources() throws IOException {
     Map<String, String> sources = new HashMap<>();
     for (String root :

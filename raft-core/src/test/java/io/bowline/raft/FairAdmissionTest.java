@@ -25,12 +25,12 @@ import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests that a client that floods an overloaded node cannot starve another client. */
+/// Tests that a client that floods an overloaded node cannot starve another client.
 @Timeout(60)
 class FairAdmissionTest {
   private static final long TIMEOUT = SECONDS.toNanos(30);
 
-  /** A fake client connection with an open session. */
+  /// A fake client connection with an open session.
   private static final class Client implements ReplySink {
     private final RaftNode<String, Long> node;
     private final ClientHandshakes handshakes = new ClientHandshakes();

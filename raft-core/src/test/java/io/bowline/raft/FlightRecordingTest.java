@@ -18,7 +18,7 @@ import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the JDK Flight Recorder events that a node emits. */
+/// Tests the JDK Flight Recorder events that a node emits.
 class FlightRecordingTest {
   @TempDir Path directory;
 

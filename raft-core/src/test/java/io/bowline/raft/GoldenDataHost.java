@@ -42,11 +42,9 @@ import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A test host that writes or opens golden data: stored files that every later release must be able
- * to read. It builds client requests by hand with a fixed session key, so that a test of a later
- * release can retry a command in a stored session.
- */
+/// A test host that writes or opens golden data: stored files that every later release must be able
+/// to read. It builds client requests by hand with a fixed session key, so that a test of a later
+/// release can retry a command in a stored session.
 final class GoldenDataHost implements AutoCloseable {
   static final ClusterId CLUSTER = ClusterId.of("golden");
   static final GroupId GROUP = GroupId.of("journal");
@@ -98,10 +96,8 @@ final class GoldenDataHost implements AutoCloseable {
         });
   }
 
-  /**
-   * Waits until the node serves linearizable reads, and returns its state: the concatenation of all
-   * applied commands.
-   */
+  /// Waits until the node serves linearizable reads, and returns its state: the concatenation of
+  /// all applied commands.
   static String read(RaftNode<String, String> node) {
     Outcome<String> outcome =
         Polling.await()
@@ -116,10 +112,8 @@ final class GoldenDataHost implements AutoCloseable {
             2, GROUP, TIMEOUT_NANOS, header, Payload.of(command.getBytes(UTF_8))));
   }
 
-  /**
-   * Sends a request on a new connection and waits for its reply. The request ID must be above 1,
-   * because the connection's handshake uses ID 1.
-   */
+  /// Sends a request on a new connection and waits for its reply. The request ID must be above 1,
+  /// because the connection's handshake uses ID 1.
   ClientReply send(ClientRequest request) {
     CompletableFuture<ClientReply> result = new CompletableFuture<>();
     ClientHandshakes handshakes = new ClientHandshakes("client");
@@ -146,10 +140,8 @@ final class GoldenDataHost implements AutoCloseable {
     return result.orTimeout(TIMEOUT_NANOS, TimeUnit.NANOSECONDS).join();
   }
 
-  /**
-   * Lists the contents of a stopped replica. It names each field instead of using {@code toString}
-   * of records, so that the listing stays the same when a later release adds a field.
-   */
+  /// Lists the contents of a stopped replica. It names each field instead of using `toString` of
+  /// records, so that the listing stays the same when a later release adds a field.
   static List<String> describe(StorageProvider provider, GroupId group) throws IOException {
     List<String> lines = new ArrayList<>();
     try (RaftStorage storage =

@@ -40,10 +40,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Opens the data that {@link GoldenDataWriter} wrote with each released build. A failure means that
- * users could not upgrade: restore the reader for the old format, and never regenerate the data.
- */
+/// Opens the data that [GoldenDataWriter] wrote with each released build. A failure means that
+/// users could not upgrade: restore the reader for the old format, and never regenerate the data.
 @ParameterizedClass
 @CsvSource({
   "988f9c4d, 1",

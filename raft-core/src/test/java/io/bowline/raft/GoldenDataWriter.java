@@ -40,18 +40,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/**
- * Writes the data for {@link GoldenDataTest}. Run it once for each release that changes a stored
- * format, with that release's classes; see {@code golden/releases/README.md} in the test resources.
- */
+/// Writes the data for [GoldenDataTest]. Run it once for each release that changes a stored format,
+/// with that release's classes; see `golden/releases/README.md` in the test resources.
 final class GoldenDataWriter {
   static final GroupSettings SETTINGS =
       new GroupSettings(TimeUnit.DAYS.toNanos(300), 77, 55, 1 << 20, 0, 1, 2);
 
-  /**
-   * The ID of the session that is opened before the snapshot. A session ID is the index of the
-   * entry that opened it.
-   */
+  /// The ID of the session that is opened before the snapshot. A session ID is the index of the
+  /// entry that opened it.
   static final long SNAPSHOT_SESSION = 10;
 
   static final long LOG_SESSION = 40;
@@ -60,7 +56,7 @@ final class GoldenDataWriter {
   static final long IMPORTED_INDEX = 81_250;
   static final long IMPORTED_TERM = 40;
 
-  /** The text of each imported file, by its relative path. */
+  /// The text of each imported file, by its relative path.
   static final Map<String, String> IMPORTED_FILES =
       Map.of("journal", "ab", "empty", "", "tables/old/large", "0123456789".repeat(20_000));
 
@@ -75,7 +71,7 @@ final class GoldenDataWriter {
     this.scratch = Files.createTempDirectory("golden");
   }
 
-  /** Takes the output directory as its only argument. */
+  /// Takes the output directory as its only argument.
   public static void main(String[] args) throws Exception {
     new GoldenDataWriter(Path.of(args[0])).writeGroupDirectory();
     new GoldenDataWriter(Path.of(args[0])).writeHostDirectory();
@@ -139,10 +135,8 @@ final class GoldenDataWriter {
     }
   }
 
-  /**
-   * Leaves a copy of the group directory just after the decision to rebuild it, and a copy of the
-   * host directory whose new replicas wait to become members.
-   */
+  /// Leaves a copy of the group directory just after the decision to rebuild it, and a copy of the
+  /// host directory whose new replicas wait to become members.
   private void writeInterruptedRebuilds() throws Exception {
     Path group = copy("group", output.resolve("rebuilding-group"));
     new RebuildJournal(new FileDisk(), group).begin(List.of(lostReplica(GROUP, "group.txt")));
@@ -158,7 +152,7 @@ final class GoldenDataWriter {
     }
   }
 
-  /** Imports the same files into a group directory and a host directory, and starts no node. */
+  /// Imports the same files into a group directory and a host directory, and starts no node.
   private void writeImports() throws IOException {
     Files.createDirectories(scratch.resolve(IMPORTED_EMPTY_DIRECTORY));
     for (Map.Entry<String, String> file : IMPORTED_FILES.entrySet()) {
@@ -190,13 +184,13 @@ final class GoldenDataWriter {
     return new LostReplica(group, incarnationIn(output.resolve(listing)));
   }
 
-  /** Returns the incarnation from the first line of a replica's listing. */
+  /// Returns the incarnation from the first line of a replica's listing.
   static Incarnation incarnationIn(Path listing) throws IOException {
     String line = Files.readAllLines(listing).getFirst();
     return Incarnation.parse(line.substring(line.indexOf('[') + 1, line.indexOf(',')));
   }
 
-  /** Leaves a copy of the host directory in which the application has yet to clean up a group. */
+  /// Leaves a copy of the host directory in which the application has yet to clean up a group.
   private void writeInterruptedDestroy() throws Exception {
     try (GoldenDataHost n1 = new GoldenDataHost(network, "n1")) {
       HostDirectory directory =
@@ -216,10 +210,8 @@ final class GoldenDataWriter {
     }
   }
 
-  /**
-   * Writes the test data of one group: commits the commands "a" and "b", takes a snapshot and a
-   * backup, restarts the node, and commits "c", "d" and "e".
-   */
+  /// Writes the test data of one group: commits the commands "a" and "b", takes a snapshot and a
+  /// backup, restarts the node, and commits "c", "d" and "e".
   private void writeHistory(
       GoldenDataHost n1, Supplier<GroupBuilder<String, String>> group, OutputStream backup)
       throws Exception {
@@ -250,10 +242,8 @@ final class GoldenDataWriter {
     }
   }
 
-  /**
-   * Makes node n1 join a single-node group and replace its only member, so that n1's stored data
-   * includes a snapshot received from a leader and a joint consensus change.
-   */
+  /// Makes node n1 join a single-node group and replace its only member, so that n1's stored data
+  /// includes a snapshot received from a leader and a joint consensus change.
   private void joinFromSnapshot(GoldenDataHost n1, HostDirectory directory) throws Exception {
     Path restored = scratch.resolve("n4");
     try (InputStream backup = Files.newInputStream(output.resolve("backup"))) {
@@ -313,10 +303,8 @@ final class GoldenDataWriter {
         .withFeatureLevel(Membership.FEATURE_LEVEL);
   }
 
-  /**
-   * Copies a generated data directory so that its contents can be listed. Listing requires opening
-   * the storage, which would modify the original files.
-   */
+  /// Copies a generated data directory so that its contents can be listed. Listing requires opening
+  /// the storage, which would modify the original files.
   private Path copy(String name) throws IOException {
     return copy(name, scratch.resolve(name));
   }

@@ -19,10 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Starts the first node on the directories into which {@link GoldenDataWriter} imported files with
- * a released build. As with {@link GoldenDataTest}, never regenerate the data.
- */
+/// Starts the first node on the directories into which [GoldenDataWriter] imported files with a
+/// released build. As with [GoldenDataTest], never regenerate the data.
 @ParameterizedClass
 @ValueSource(strings = {"4eb4bbc8", "712cc152", "e1caec45", "2b2b76ac"})
 class GoldenImportTest {

@@ -22,10 +22,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Continues the rebuilds and the destroy that {@link GoldenDataWriter} left unfinished with a
- * released build. As with {@link GoldenDataTest}, never regenerate the data.
- */
+/// Continues the rebuilds and the destroy that [GoldenDataWriter] left unfinished with a released
+/// build. As with [GoldenDataTest], never regenerate the data.
 @ParameterizedClass
 @ValueSource(
     strings = {

@@ -15,10 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests that leaders and followers report each kind of failure, and that they report recovery.
- * {@link HealthReportingTimeTest} adds the time limits.
- */
+/// Tests that leaders and followers report each kind of failure, and that they report recovery.
+/// [HealthReportingTimeTest] adds the time limits.
 class HealthReportingTest {
   @TempDir Path directory;
   private final Map<NodeId, BreakableDisk> disks = new ConcurrentHashMap<>();
@@ -51,7 +49,7 @@ class HealthReportingTest {
     }
   }
 
-  /** Returns how long to wait for a report that is due after this many election timeouts. */
+  /// Returns how long to wait for a report that is due after this many election timeouts.
   Duration timeLimit(int electionTimeouts) {
     return Polling.PATIENCE;
   }

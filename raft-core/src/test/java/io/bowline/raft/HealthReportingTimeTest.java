@@ -3,10 +3,10 @@ package io.bowline.raft;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 
-/** Repeats the tests of health reporting with the time limits in docs/operations/health.md. */
+/// Repeats the tests of health reporting with the time limits in docs/operations/health.md.
 @Tag("slow")
 class HealthReportingTimeTest extends HealthReportingTest {
-  /** Extra time for the scheduling of threads. */
+  /// Extra time for the scheduling of threads.
   private static final Duration SLACK = Duration.ofSeconds(1);
 
   @Override

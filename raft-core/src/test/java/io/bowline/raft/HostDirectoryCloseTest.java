@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests closing a host that has a host directory, but no running group to wait for. */
+/// Tests closing a host that has a host directory, but no running group to wait for.
 class HostDirectoryCloseTest {
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 

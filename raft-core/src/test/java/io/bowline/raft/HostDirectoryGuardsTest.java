@@ -35,10 +35,8 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests that a host refuses to serve its groups if its data directory is missing, as with an
- * unmounted disk, or has been replaced by an older copy.
- */
+/// Tests that a host refuses to serve its groups if its data directory is missing, as with an
+/// unmounted disk, or has been replaced by an older copy.
 class HostDirectoryGuardsTest {
   private static final GroupFactory FACTORY =
       (host, group) -> host.group(group, new StateMachineWithHooks());

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests that real nodes serve an imported state, pass it on, and name a slip in the import. */
+/// Tests that real nodes serve an imported state, pass it on, and name a slip in the import.
 @Timeout(120)
 class ImportedGroupTest {
   private static final ClusterId CLUSTER = ClusterId.of("test");

@@ -6,14 +6,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** Keeps a command count and an order-sensitive checksum in memory. */
+/// Keeps a command count and an order-sensitive checksum in memory.
 final class InMemoryChecksumStateMachine implements StateMachine<String, Long>, Snapshottable {
   final AtomicLong applied = new AtomicLong();
   final AtomicLong restored = new AtomicLong();
   volatile long count;
   volatile long sum;
 
-  /** Extra bytes appended to each snapshot, so that it is sent in several chunks. */
+  /// Extra bytes appended to each snapshot, so that it is sent in several chunks.
   volatile int padding;
 
   @Override

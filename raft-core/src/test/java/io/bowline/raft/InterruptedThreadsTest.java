@@ -15,11 +15,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests that interrupts set by user code never close the log. Java closes a file channel for all
- * threads when an interrupted thread uses it. The entry cache is disabled, so every entry is read
- * from the files.
- */
+/// Tests that interrupts set by user code never close the log. Java closes a file channel for all
+/// threads when an interrupted thread uses it. The entry cache is disabled, so every entry is read
+/// from the files.
 @Timeout(60)
 class InterruptedThreadsTest {
   private static void interrupt() {

@@ -20,13 +20,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * What a caller in the node's process receives from a state machine that replies with its state.
- */
+/// What a caller in the node's process receives from a state machine that replies with its state.
 class LocalRepliesTest {
   private static final List<String> FROZEN = List.of("frozen");
 
-  /** Cannot encode {@link #FROZEN}, or any other list with that word. */
+  /// Cannot encode [#FROZEN], or any other list with that word.
   private static final Codec<List<String>> WORDS =
       Codec.of(
           words -> {

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests which combinations of a log and a newest snapshot a node opens. */
+/// Tests which combinations of a log and a newest snapshot a node opens.
 class LogBehindSnapshotTest {
   @TempDir private Path root;
   private OneNodeGroups groups;
@@ -106,7 +106,7 @@ class LogBehindSnapshotTest {
     assertThat(committed(OneNodeGroups.awaitServing(resume()).read(""))).isGreaterThan(1_000);
   }
 
-  /** Such a replica can still vote, and get a snapshot from the leader (durability.md rule P6). */
+  /// Such a replica can still vote, and get a snapshot from the leader (durability.md rule P6).
   @Test
   void logThatStartsAfterNewestIntactSnapshotOpens() throws Exception {
     SnapshotMeta later;

@@ -25,10 +25,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Tests that a start after a crash detects a damaged end of the log, and accepts an intact one
- * (durability.md rule D-c).
- */
+/// Tests that a start after a crash detects a damaged end of the log, and accepts an intact one
+/// (durability.md rule D-c).
 class LogEndDamageTest {
   private static final int PAGE = 4096;
 
@@ -38,7 +36,7 @@ class LogEndDamageTest {
     DELETED_SEGMENT
   }
 
-  /** Returns a copy of the disk in which the last segment that holds a block is damaged. */
+  /// Returns a copy of the disk in which the last segment that holds a block is damaged.
   private static CrashDisk damaged(CrashDisk intact, Damage damage, Random random) {
     CrashDisk disk = intact.copy();
     Path last =

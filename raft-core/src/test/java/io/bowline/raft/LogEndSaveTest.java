@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests the cost and the failures of recording the end of the log (durability.md rule D-c). */
+/// Tests the cost and the failures of recording the end of the log (durability.md rule D-c).
 class LogEndSaveTest {
   private static final long PERIOD = 5 * SECOND;
 
@@ -33,7 +33,7 @@ class LogEndSaveTest {
   private boolean isCopyOnWrite;
   private long freeBytes = Long.MAX_VALUE;
 
-  /** The fsyncs of anything but a log's segments and the reserve. */
+  /// The fsyncs of anything but a log's segments and the reserve.
   private final List<Path> otherFsyncs = new ArrayList<>();
 
   private final InterceptingDisk disk =
@@ -56,7 +56,7 @@ class LogEndSaveTest {
             }
           });
 
-  /** Starts a replica that has just saved, so that its next save is almost a period away. */
+  /// Starts a replica that has just saved, so that its next save is almost a period away.
   private CrashingReplica start(Layout layout) throws Exception {
     CrashingReplica replica = new CrashingReplica(layout, disk, StorageOptions.defaults());
     replica.environment.advance(2 * PERIOD);
@@ -70,7 +70,7 @@ class LogEndSaveTest {
     return replica;
   }
 
-  /** Writes, and waits until the idle log has written its last block. */
+  /// Writes, and waits until the idle log has written its last block.
   private static void writeAndRest(CrashingReplica replica) {
     replica.write(10);
     replica.environment.advance(2 * SECOND);

@@ -20,9 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests a node's lifecycle log messages, as printed by a log pattern that omits key-value pairs.
- */
+/// Tests a node's lifecycle log messages, as printed by a log pattern that omits key-value pairs.
 class LogLinesTest {
   @TempDir Path directory;
   @AutoClose private final LogCapture log = new LogCapture();

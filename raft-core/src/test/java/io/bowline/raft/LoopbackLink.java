@@ -9,7 +9,7 @@ import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.HandshakeMessage;
 import org.jspecify.annotations.Nullable;
 
-/** One end of a {@link LoopbackNetwork} connection. Each connection carries a single group. */
+/// One end of a [LoopbackNetwork] connection. Each connection carries a single group.
 final class LoopbackLink implements GroupLink {
   private final GroupId group;
   private final LoopbackNetwork.Endpoint localEndpoint;
@@ -33,7 +33,7 @@ final class LoopbackLink implements GroupLink {
     this.forEntries = forEntries;
   }
 
-  /** Creates both ends of a connection and returns the initiator's end. */
+  /// Creates both ends of a connection and returns the initiator's end.
   static LoopbackLink dial(
       GroupId group,
       LoopbackNetwork.Endpoint from,

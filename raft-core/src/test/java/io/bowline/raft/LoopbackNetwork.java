@@ -23,10 +23,8 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An in-process network for tests that can isolate nodes. Each address is an endpoint with its own
- * delivery thread, and any node may listen at any address.
- */
+/// An in-process network for tests that can isolate nodes. Each address is an endpoint with its own
+/// delivery thread, and any node may listen at any address.
 final class LoopbackNetwork implements AutoCloseable {
   private static final long HANDSHAKE_RETRY_MILLIS = 100;
 
@@ -38,13 +36,13 @@ final class LoopbackNetwork implements AutoCloseable {
     return new Endpoint(address, () -> {});
   }
 
-  /** Returns a transport that closes the environment after itself, as a host does with its own. */
+  /// Returns a transport that closes the environment after itself, as a host does with its own.
   Transport transport(String address, NodeEnvironment environment) {
     environments.add(environment);
     return new Endpoint(address, environment::close);
   }
 
-  /** Describes a host of the cluster "test" in which node nX listens at local:X. */
+  /// Describes a host of the cluster "test" in which node nX listens at local:X.
   RaftHost.Builder host(NodeId node, PauseSkippingEnvironment environment) {
     return RaftHost.builder()
         .cluster(ClusterId.of("test"))
@@ -61,7 +59,7 @@ final class LoopbackNetwork implements AutoCloseable {
     isolated.add(node);
   }
 
-  /** Ends all isolation and reopens every connection. */
+  /// Ends all isolation and reopens every connection.
   void heal() {
     isolated.clear();
     endpoints.values().forEach(Endpoint::disconnectAll);
@@ -82,7 +80,7 @@ final class LoopbackNetwork implements AutoCloseable {
     environments.forEach(NodeEnvironment::close);
   }
 
-  /** The transport of one host. */
+  /// The transport of one host.
   final class Endpoint implements Transport {
     private record Route(GroupId group, Peer peer, boolean dialled, boolean forEntries) {}
 
@@ -146,10 +144,8 @@ final class LoopbackNetwork implements AutoCloseable {
       connect();
     }
 
-    /**
-     * Opens any missing connections to the peers that have the same group open. Each peer gets two
-     * per group: one for log entries and one for all other messages.
-     */
+    /// Opens any missing connections to the peers that have the same group open. Each peer gets two
+    /// per group: one for log entries and one for all other messages.
     private synchronized void connect() {
       for (GroupId group : open) {
         for (Map.Entry<NodeId, List<String>> peer :
@@ -219,7 +215,7 @@ final class LoopbackNetwork implements AutoCloseable {
       }
     }
 
-    /** Closes both ends of a connection. */
+    /// Closes both ends of a connection.
     private void disconnect(LoopbackLink link) {
       drop(link);
       link.remoteEndpoint().drop(link.remoteEnd());

@@ -23,16 +23,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests that no acknowledged write is lost when members start late, lose their disks or are
- * restored from a copy.
- */
+/// Tests that no acknowledged write is lost when members start late, lose their disks or are
+/// restored from a copy.
 @Tag("long")
 class LostDirectoryTest {
   private static final RestartableClusterFixture.OpenMode BOOTSTRAP_OR_RESUME =
       group -> group.bootstrapOrResume(INITIAL_MEMBERS);
 
-  /** Three times the longest randomized election timeout. */
+  /// Three times the longest randomized election timeout.
   private static final Duration OBSERVATION_TIME = Duration.ofMillis(900);
 
   @TempDir Path root;
@@ -48,7 +46,7 @@ class LostDirectoryTest {
     members.close();
   }
 
-  /** Asserts that none of the nodes becomes leader for several election timeouts. */
+  /// Asserts that none of the nodes becomes leader for several election timeouts.
   private void assertNoLeaderAmong(String... ids) {
     await()
         .during(OBSERVATION_TIME)
@@ -82,7 +80,7 @@ class LostDirectoryTest {
     assertThat(committed(members.leader().propose("x"))).isEqualTo(1);
   }
 
-  /** The group must survive the loss of its leader as soon as it has acknowledged a write. */
+  /// The group must survive the loss of its leader as soon as it has acknowledged a write.
   @Test
   void groupSurvivesLeaderLossRightAfterBootstrap() throws Exception {
     members.openAll(BOOTSTRAP);
@@ -94,10 +92,8 @@ class LostDirectoryTest {
     assertThat(committed(members.leader().propose("y"))).isEqualTo(2);
   }
 
-  /**
-   * Nodes n1 and n2 commit an entry while n3 is down, and then n2 loses its disk. Although n2 and
-   * n3 are a majority, they must not elect a leader, because neither has the committed entry.
-   */
+  /// Nodes n1 and n2 commit an entry while n3 is down, and then n2 loses its disk. Although n2 and
+  /// n3 are a majority, they must not elect a leader, because neither has the committed entry.
   @Test
   void wipedVoterAndStaleVoterCannotElectALeader() throws Exception {
     members.openAll(BOOTSTRAP);
@@ -137,12 +133,10 @@ class LostDirectoryTest {
     assertThat(committed(members.leader().propose("after"))).isEqualTo(2);
   }
 
-  /**
-   * A node that runs on an old copy of its directory may have forgotten votes and entries, so it
-   * must halt. Peers detect this from the boot ID (a counter and a random number) that a node
-   * generates at each start. The test starts the copy {@code starts} times, so that its counter
-   * equals or exceeds the one that the peers last saw.
-   */
+  /// A node that runs on an old copy of its directory may have forgotten votes and entries, so it
+  /// must halt. Peers detect this from the boot ID (a counter and a random number) that a node
+  /// generates at each start. The test starts the copy `starts` times, so that its counter equals
+  /// or exceeds the one that the peers last saw.
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 10})
   void nodeRestoredFromStaleCopyHaltsWithoutVoting(int starts) throws Exception {

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests which nodes advise the operator to replace a member. */
+/// Tests which nodes advise the operator to replace a member.
 class LostDiskWarningTest {
   @Test
   void joiningNodeDoesNotWarnAboutAMemberThatWasReplacedEarlier(@TempDir Path root)

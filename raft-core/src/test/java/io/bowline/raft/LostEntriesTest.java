@@ -15,7 +15,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests a follower that returns with a valid boot ID, but without entries that it acknowledged. */
+/// Tests a follower that returns with a valid boot ID, but without entries that it acknowledged.
 class LostEntriesTest {
   @Test
   void leaderResendsTheEntriesAndReportsTheLoss(@TempDir Path root) throws Exception {

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Runs a single-member group through the public API in virtual time, and records its warnings. */
+/// Runs a single-member group through the public API in virtual time, and records its warnings.
 final class ManualGroup implements AutoCloseable {
   final ManualEnvironment environment = new ManualEnvironment();
   final List<String> warnings = new ArrayList<>();
@@ -48,7 +48,7 @@ final class ManualGroup implements AutoCloseable {
         .directory(Path.of("/data/g"));
   }
 
-  /** Bootstraps or resumes the group, and runs until it leads. */
+  /// Bootstraps or resumes the group, and runs until it leads.
   RaftNode<String, Long> open(GroupBuilder<String, Long> builder, boolean isNew)
       throws RaftException {
     RaftNode<String, Long> node =
@@ -58,7 +58,7 @@ final class ManualGroup implements AutoCloseable {
     return node;
   }
 
-  /** Closes the node, and checks that it leaves no task or timer behind. */
+  /// Closes the node, and checks that it leaves no task or timer behind.
   void closeNode(RaftNode<?, ?> node) {
     CompletableFuture<?> closed = node.closeAsync();
     environment.advance(SECOND);

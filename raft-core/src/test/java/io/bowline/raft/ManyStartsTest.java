@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests replicas that start more often than their identity file can remember, in both layouts. */
+/// Tests replicas that start more often than their identity file can remember, in both layouts.
 class ManyStartsTest {
   private static final List<String> ALL = List.of("n1", "n2", "n3");
 

@@ -44,10 +44,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests the migration of data in an old storage format, using the saved directories of a cluster
- * that ran the counter example. {@code golden/releases/README.md} describes that data.
- */
+/// Tests the migration of data in an old storage format, using the saved directories of a cluster
+/// that ran the counter example. `golden/releases/README.md` describes that data.
 class MigrationTest {
   private static final ClusterId CLUSTER = ClusterId.of("counter");
   private static final GroupId GROUP = GroupId.of("counters");
@@ -56,7 +54,7 @@ class MigrationTest {
   private static final String LAST_SEGMENT = "log/00000000000000000002.log";
   private static final int BLOCK_MAGIC = 0x4b4c4242;
 
-  /** The counts that the old cluster reported before it stopped. */
+  /// The counts that the old cluster reported before it stopped.
   private static final Map<String, Long> COUNTS =
       Map.of("apples", 210L, "pears", 12L, "plums", 11L, "größe", 3L);
 
@@ -65,7 +63,7 @@ class MigrationTest {
   @TempDir Path old;
   @TempDir Path target;
 
-  /** Applies the commands of the counter example: a big-endian amount followed by a name. */
+  /// Applies the commands of the counter example: a big-endian amount followed by a name.
   private static final class Counters implements StateMachine<byte[], Long> {
     final Map<String, Long> counts = new ConcurrentSkipListMap<>();
 
@@ -324,7 +322,7 @@ class MigrationTest {
     Files.write(old.resolve(file), bytes);
   }
 
-  /** Returns the offset of the last block header (docs/design/formats.md). */
+  /// Returns the offset of the last block header (docs/design/formats.md).
   private static int lastBlock(ByteBuffer segment) {
     int offset = segment.limit() - 512;
     while (segment.getInt(offset) != BLOCK_MAGIC) {

@@ -31,10 +31,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests closing a node or host while work is in progress. Close must return and every future must
- * complete, even if the state machine or the disk is stuck.
- */
+/// Tests closing a node or host while work is in progress. Close must return and every future must
+/// complete, even if the state machine or the disk is stuck.
 class NodeAndHostShutdownTest {
   private static final Duration SHORT = Duration.ofMillis(300);
 
@@ -156,7 +154,7 @@ class NodeAndHostShutdownTest {
     assertThat(last.lastIndex()).isPositive();
   }
 
-  /** The status future must complete although the host's threads have stopped. */
+  /// The status future must complete although the host's threads have stopped.
   @Test
   void statusIsAvailableAfterHostCloses() throws Exception {
     RaftHost host = groups.host(_ -> {});

@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests explicit leadership transfers and the transfer on leader shutdown, using real threads. */
+/// Tests explicit leadership transfers and the transfer on leader shutdown, using real threads.
 class NodeLeadershipTransferTest extends ThreeHostsTestBase {
 
   private static List<CompletableFuture<Outcome<Long>>> propose(RaftNode<String, Long> at) {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the manual's scripts for an off-site copy, with shell functions in place of the tools. */
+/// Runs the manual's scripts for an off-site copy, with shell functions in place of the tools.
 @EnabledOnOs(OS.LINUX)
 class OffSiteCopyPageTest {
   private static final Path PAGE = Path.of("../docs/operations/archive.md");

@@ -19,15 +19,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/**
- * Creates hosts with single-node groups on real files, for tests of how the library calls user
- * code.
- */
+/// Creates hosts with single-node groups on real files, for tests of how the library calls user
+/// code.
 final class OneNodeGroups implements AutoCloseable {
   static final Membership SINGLE_MEMBER = Membership.of(Member.voter(NodeId.of("n1"), "local:1"));
   static final RaftConfig CONFIG = StableLeader.soleVoterConfig().build();
 
-  /** Short timeouts, for tests that accept any outcome of a request. */
+  /// Short timeouts, for tests that accept any outcome of a request.
   static final RaftConfig QUICK =
       RaftConfig.builder()
           .heartbeatInterval(Duration.ofMillis(10))
@@ -63,21 +61,19 @@ final class OneNodeGroups implements AutoCloseable {
         .directory(directory.resolve(id));
   }
 
-  /** Waits until the node is leader and has applied one command. */
+  /// Waits until the node is leader and has applied one command.
   static RaftNode<String, Long> awaitServing(RaftNode<String, Long> node) {
     commit(() -> node, "first");
     return node;
   }
 
-  /**
-   * Commits a command on the current leader, and returns the reply. Repeats a refused command, but
-   * fails on an unknown outcome, because that command may have been applied.
-   */
+  /// Commits a command on the current leader, and returns the reply. Repeats a refused command, but
+  /// fails on an unknown outcome, because that command may have been applied.
   static <R> R commit(Supplier<RaftNode<String, R>> leader, String command) {
     return committed(CompletableFuture.completedFuture(proposeUntilAccepted(leader, command)));
   }
 
-  /** Proposes a command until it is not refused. */
+  /// Proposes a command until it is not refused.
   static <R> Outcome<R> proposeUntilAccepted(Supplier<RaftNode<String, R>> leader, String command) {
     return await()
         .pollInterval(Duration.ofMillis(5))

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests bootstrap, join and resume on directories that were created in each possible way. */
+/// Tests bootstrap, join and resume on directories that were created in each possible way.
 class OpenModesTest {
   private static final OpenMode BOOTSTRAP_OR_RESUME =
       group -> group.bootstrapOrResume(RestartableClusterFixture.INITIAL_MEMBERS);

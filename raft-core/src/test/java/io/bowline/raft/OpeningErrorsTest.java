@@ -29,9 +29,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests that invalid input produces a typed error that names the field, the value and the remedy.
- */
+/// Tests that invalid input produces a typed error that names the field, the value and the remedy.
 class OpeningErrorsTest {
   private static final Membership SINGLE_MEMBER =
       Membership.of(Member.voter(NodeId.of("n1"), "local:1"));
@@ -268,7 +266,7 @@ class OpeningErrorsTest {
             Outcome.Committed.class, done -> assertThat(done.reply()).isEqualTo(3L));
   }
 
-  /** A codec that fails to encode the command "bad". */
+  /// A codec that fails to encode the command "bad".
   private static final class FailingCodec implements Codec<String> {
     @Override
     public byte[] encode(String value) {

@@ -29,10 +29,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests that accepted requests count against the node's limits until their outcome is delivered,
- * and that every request completes by its deadline.
- */
+/// Tests that accepted requests count against the node's limits until their outcome is delivered,
+/// and that every request completes by its deadline.
 @Timeout(60)
 class OverloadTest {
   private final CountDownLatch release = new CountDownLatch(1);

@@ -66,11 +66,10 @@ class RaftConfigTest {
   @Test
   void everyDefaultIsTheSameInTheCodeItsJavadocAndTheConfigurationPage() throws Exception {
     String source = Files.readString(Path.of("src/main/java/io/bowline/raft/RaftConfig.java"));
-    Pattern javadoc =
-        Pattern.compile(
-            "Default ([^.]+)\\.\\s+\\*\\s+\\* @param value see \\{@link RaftConfig#(\\w+)");
+    Pattern javadoc = Pattern.compile("Default ([^.]+)\\. @param value see \\[RaftConfig#(\\w+)");
+    String unwrapped = source.replaceAll("(\n *///)+ *", " ");
     List<String> documented =
-        javadoc.matcher(source).results().map(m -> m.group(2) + " " + m.group(1)).toList();
+        javadoc.matcher(unwrapped).results().map(m -> m.group(2) + " " + m.group(1)).toList();
     List<String> rows =
         Files.readAllLines(Path.of("..", "docs", "operations", "configuration.md")).stream()
             .filter(line -> line.startsWith("| `"))

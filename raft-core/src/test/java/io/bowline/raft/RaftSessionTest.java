@@ -11,7 +11,7 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests the outcome that a session reports when attempts of the same command overlap. */
+/// Tests the outcome that a session reports when attempts of the same command overlap.
 class RaftSessionTest {
   @Test
   @Timeout(60)

@@ -23,10 +23,8 @@ import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests that queued requests still get an outcome when the node's Raft event loop (the Raft stage)
- * throws.
- */
+/// Tests that queued requests still get an outcome when the node's Raft event loop (the Raft stage)
+/// throws.
 class RaftStageFailureTest {
 
   @TempDir Path directory;
@@ -34,13 +32,11 @@ class RaftStageFailureTest {
   private volatile boolean held;
   private volatile boolean breaks;
 
-  /** The deadlines of the pending timers that are short enough to belong to a request. */
+  /// The deadlines of the pending timers that are short enough to belong to a request.
   private final Set<Long> timers = ConcurrentHashMap.newKeySet();
 
-  /**
-   * Pauses the node's Raft event loop so that several requests queue up, and then makes the
-   * iteration that handles them throw.
-   */
+  /// Pauses the node's Raft event loop so that several requests queue up, and then makes the
+  /// iteration that handles them throw.
   private final class FailingEnvironment extends ForwardingEnvironment {
     FailingEnvironment(NodeEnvironment real) {
       super(real);

@@ -18,7 +18,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Tests each read mode and {@link RaftNode#watch} in a three-node group on real threads. */
+/// Tests each read mode and [RaftNode#watch] in a three-node group on real threads.
 class ReadModesTest extends ThreeHostsTestBase {
 
   private Committed<Long> write() {
@@ -27,7 +27,7 @@ class ReadModesTest extends ThreeHostsTestBase {
     return (Committed<Long>) outcome;
   }
 
-  /** Advances the clock of an isolated follower until the call is refused. */
+  /// Advances the clock of an isolated follower until the call is refused.
   private Refusal refusalInTime(NodeId follower, CompletableFuture<Outcome<Long>> call) {
     await()
         .until(() -> {

@@ -33,11 +33,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests that state machines that persist their own state stay consistent after two offline repairs:
- * {@code recover}, which restarts a group that lost its quorum, and {@code renew}, which lets a
- * node rejoin as a new replica.
- */
+/// Tests that state machines that persist their own state stay consistent after two offline
+/// repairs: `recover`, which restarts a group that lost its quorum, and `renew`, which lets a node
+/// rejoin as a new replica.
 @Timeout(120)
 class RecoveredGroupTest {
   private static final List<String> ALL = List.of("n1", "n2", "n3");
@@ -50,7 +48,7 @@ class RecoveredGroupTest {
   private record RunningNode(
       RaftHost host, DatabaseBackedStateMachine machine, RaftNode<String, Long> node) {}
 
-  /** Opens a node with the named Raft directory and state machine database. */
+  /// Opens a node with the named Raft directory and state machine database.
   private void open(String id, String directory, String store, OpenMode opening)
       throws RaftException {
     DatabaseBackedStateMachine machine =
@@ -113,7 +111,7 @@ class RecoveredGroupTest {
                 .isInstanceOf(MembershipOutcome.Done.class));
   }
 
-  /** Waits until all open nodes have the same state, and returns its checksum. */
+  /// Waits until all open nodes have the same state, and returns its checksum.
   private long awaitAgreement() {
     commit("last");
     return await()

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests where a host creates a replica, and what the request may have to wait for. */
+/// Tests where a host creates a replica, and what the request may have to wait for.
 class ReplicaCreationTest {
   private static final NodeId NODE = StorageFixture.NODE;
   private static final Membership SELF = Membership.of(Member.voter(NODE, "local:1"));
@@ -41,7 +41,7 @@ class ReplicaCreationTest {
   private RaftHost host;
   private HostDirectory original;
 
-  /** Reports almost no free space for the directory named "crowded". */
+  /// Reports almost no free space for the directory named "crowded".
   private static final class CrowdedDisk extends ForwardingDisk {
     CrowdedDisk() {
       super(new FileDisk());

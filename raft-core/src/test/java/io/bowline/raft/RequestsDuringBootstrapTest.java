@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests requests that arrive while the group is still bootstrapping. */
+/// Tests requests that arrive while the group is still bootstrapping.
 class RequestsDuringBootstrapTest {
   @Test
   @Timeout(60)

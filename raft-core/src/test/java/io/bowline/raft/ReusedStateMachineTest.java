@@ -17,13 +17,13 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the refusal of a state machine that has served an earlier node. */
+/// Tests the refusal of a state machine that has served an earlier node.
 class ReusedStateMachineTest {
   private static final NodeId SELF = NodeId.of("n1");
 
   @TempDir Path directory;
 
-  /** A record, so that all instances are equal. */
+  /// A record, so that all instances are equal.
   private record Echo() implements StateMachine<Long, Long> {
     @Override
     public void apply(CommittedBatch<Long, Long> batch) {

@@ -1,9 +1,7 @@
 package io.bowline.raft;
 
-/**
- * Sums its numeric commands and replies with the total. The command "boom" throws, and "silent"
- * gets no reply.
- */
+/// Sums its numeric commands and replies with the total. The command "boom" throws, and "silent"
+/// gets no reply.
 final class RunningTotalStateMachine implements StateMachine<String, Long> {
   private long sum;
 

@@ -23,12 +23,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that a blocked group does not delay other groups on the same host. */
+/// Tests that a blocked group does not delay other groups on the same host.
 class SharedHostTest {
-  /**
-   * The number of groups that the tests block. It is enough to occupy all but one thread of a
-   * thread pool that the host's groups share.
-   */
+  /// The number of groups that the tests block. It is enough to occupy all but one thread of a
+  /// thread pool that the host's groups share.
   private static final int STUCK = 7;
 
   @TempDir Path directory;
@@ -64,7 +62,7 @@ class SharedHostTest {
     }
   }
 
-  /** Returns a disk on which fsync hangs only for groups whose name contains "stuck". */
+  /// Returns a disk on which fsync hangs only for groups whose name contains "stuck".
   private Disk hangingDisk() {
     return new InterceptingDisk(new FileDisk())
         .before(

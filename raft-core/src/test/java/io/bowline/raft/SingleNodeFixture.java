@@ -20,11 +20,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 
-/**
- * A single-node group with a {@link StateMachineWithHooks}, stored in memory by default. The node
- * is leader when the constructor returns, and no timeout of {@link #config} expires unless the test
- * advances the clock.
- */
+/// A single-node group with a [StateMachineWithHooks], stored in memory by default. The node is
+/// leader when the constructor returns, and no timeout of [#config] expires unless the test
+/// advances the clock.
 final class SingleNodeFixture implements AutoCloseable {
   private final LoopbackNetwork network = new LoopbackNetwork();
   private final List<String> halted = new CopyOnWriteArrayList<>();
@@ -37,7 +35,7 @@ final class SingleNodeFixture implements AutoCloseable {
     this(config, builder -> builder.storage(StorageFixture.on(new CrashDisk())), new FileDisk());
   }
 
-  /** Stores the log in files on the given disk. */
+  /// Stores the log in files on the given disk.
   SingleNodeFixture(RaftConfig config, Path directory, Disk disk) throws Exception {
     this(config, builder -> builder.directory(directory), disk);
   }
@@ -77,7 +75,7 @@ final class SingleNodeFixture implements AutoCloseable {
     return StableLeader.soleVoterConfig().tailCacheBytes(0);
   }
 
-  /** Advances the clock past the deadlines of the requests that have been made. */
+  /// Advances the clock past the deadlines of the requests that have been made.
   void expireRequests() {
     // The status is answered after the earlier requests have been admitted.
     node.status().orTimeout(20, SECONDS).join();

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests how a group reacts to queries and listeners that are slow or block. */
+/// Tests how a group reacts to queries and listeners that are slow or block.
 @Timeout(90)
 class SlowUserCodeTest {
 

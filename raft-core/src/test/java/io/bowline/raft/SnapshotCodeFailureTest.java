@@ -36,10 +36,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Injects each kind of failure into the user code that writes and restores snapshots. A failure
- * while writing loses only that snapshot. A failure while restoring halts the node with the cause.
- */
+/// Injects each kind of failure into the user code that writes and restores snapshots. A failure
+/// while writing loses only that snapshot. A failure while restoring halts the node with the cause.
 @Timeout(120)
 class SnapshotCodeFailureTest {
   enum Fault {
@@ -116,7 +114,7 @@ class SnapshotCodeFailureTest {
     }
   }
 
-  /** Returns a proxy that injects the configured fault before it delegates. */
+  /// Returns a proxy that injects the configured fault before it delegates.
   @SuppressWarnings("unchecked") // the proxy implements all of the given types
   private <T> T faulty(T delegate, Class<?>... types) {
     return (T)
@@ -142,7 +140,7 @@ class SnapshotCodeFailureTest {
     return view::writeTo;
   }
 
-  /** A custom compression that leaves the data unchanged. */
+  /// A custom compression that leaves the data unchanged.
   private static final class Plain implements SnapshotCompression {
     @Override
     public int code() {
@@ -183,7 +181,7 @@ class SnapshotCodeFailureTest {
     return faulty(new CountingMachine(), StateMachine.class, Snapshottable.class);
   }
 
-  /** Advances the clock past the call's deadline, and returns its outcome. */
+  /// Advances the clock past the call's deadline, and returns its outcome.
   private Outcome<Long> outcomeInTime(RaftNode<?, ?> node, CompletableFuture<Outcome<Long>> call) {
     // The status is answered after the call has been admitted.
     node.status().join();

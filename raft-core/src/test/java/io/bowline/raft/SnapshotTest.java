@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests automatic snapshots, log compaction and restart from a snapshot, on real files. */
+/// Tests automatic snapshots, log compaction and restart from a snapshot, on real files.
 @Timeout(120)
 class SnapshotTest {
   private static final NodeId SELF = NodeId.of("n1");
@@ -185,17 +185,15 @@ class SnapshotTest {
         .isEqualTo(sum * 31 + "begins".hashCode());
   }
 
-  /**
-   * A snapshot file identifies its compression by a numeric code, and 0 means "uncompressed". A
-   * custom compression with that code would write snapshots that are later misread.
-   */
+  /// A snapshot file identifies its compression by a numeric code, and 0 means "uncompressed". A
+  /// custom compression with that code would write snapshots that are later misread.
   @Test
   void customCompressionCannotUseReservedCode() {
     assertThatThrownBy(() -> SnapshotConfig.defaults().withCompression(new Inverted(0)))
         .hasMessageContaining("compression.code=0 is not within 16 to 255");
   }
 
-  /** A test compression that inverts every byte, so that the state is unreadable without it. */
+  /// A test compression that inverts every byte, so that the state is unreadable without it.
   private record Inverted(int code) implements SnapshotCompression {
 
     @Override

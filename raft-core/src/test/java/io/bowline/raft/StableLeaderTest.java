@@ -16,7 +16,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the set-up that most tests of three nodes share. */
+/// Tests the set-up that most tests of three nodes share.
 class StableLeaderTest {
   @TempDir Path directory;
   private final List<PauseSkippingEnvironment> clocks = new CopyOnWriteArrayList<>();

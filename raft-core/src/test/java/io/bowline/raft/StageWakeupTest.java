@@ -15,19 +15,15 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests that a node's Raft event loop (the Raft stage) is not woken needlessly, because each thread
- * wakeup adds latency.
- */
+/// Tests that a node's Raft event loop (the Raft stage) is not woken needlessly, because each
+/// thread wakeup adds latency.
 class StageWakeupTest {
   private static final int WRITES = 200;
 
   @TempDir Path directory;
 
-  /**
-   * Counts how often the node's Raft event loop is scheduled on its executor. It also keeps other
-   * threads from running the loop directly, which would bypass the count.
-   */
+  /// Counts how often the node's Raft event loop is scheduled on its executor. It also keeps other
+  /// threads from running the loop directly, which would bypass the count.
   private static final class CountingEnvironment extends ForwardingEnvironment {
     final AtomicInteger wakeups = new AtomicInteger();
 

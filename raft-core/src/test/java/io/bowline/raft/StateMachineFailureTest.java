@@ -32,12 +32,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Injects each kind of failure into the state machine, the codecs and callbacks. A failure must
- * affect only its own request, except that a failed apply or an out-of-memory error may halt the
- * node with the real cause. Every method of {@link StateMachine} and {@link Codec} must have a row
- * in the table of expected results.
- */
+/// Injects each kind of failure into the state machine, the codecs and callbacks. A failure must
+/// affect only its own request, except that a failed apply or an out-of-memory error may halt the
+/// node with the real cause. Every method of [StateMachine] and [Codec] must have a row in the
+/// table of expected results.
 @Timeout(120)
 class StateMachineFailureTest {
   enum Fault {
@@ -48,26 +46,24 @@ class StateMachineFailureTest {
     INTERRUPTS
   }
 
-  /**
-   * The result of the request that hits the failure. Unless the node halts, later requests must
-   * succeed.
-   */
+  /// The result of the request that hits the failure. Unless the node halts, later requests must
+  /// succeed.
   enum Result {
-    /** The codec's error propagates to the caller. */
+    /// The codec's error propagates to the caller.
     THROWN,
     COMMITTED,
-    /** The request is refused with {@link Refusal.Invalid} and has no effect. */
+    /// The request is refused with [Refusal.Invalid] and has no effect.
     INVALID,
     UNKNOWN,
-    /** The request times out at its deadline. */
+    /// The request times out at its deadline.
     IN_TIME,
-    /** The caller stays blocked. */
+    /// The caller stays blocked.
     CALLER_WAITS,
-    /** The node halts and reports the cause. */
+    /// The node halts and reports the cause.
     HALTED
   }
 
-  /** How long the test waits to confirm that no outcome arrives. */
+  /// How long the test waits to confirm that no outcome arrives.
   private static final Duration SHORT_WAIT = Duration.ofMillis(300);
 
   static final Map<String, Map<Fault, Result>> TABLE = new LinkedHashMap<>();
@@ -232,12 +228,10 @@ class StateMachineFailureTest {
     return onOwnThread(() -> one.node.propose("x"));
   }
 
-  /**
-   * Proposes a command with a callback that is certain to run on one of the node's threads. The
-   * state machine is blocked until the callback is attached, because an already completed future
-   * would run it on the test thread. The test gets a separate future to wait on, because a thread
-   * that waits on a {@code CompletableFuture} may also run its callbacks.
-   */
+  /// Proposes a command with a callback that is certain to run on one of the node's threads. The
+  /// state machine is blocked until the callback is attached, because an already completed future
+  /// would run it on the test thread. The test gets a separate future to wait on, because a thread
+  /// that waits on a `CompletableFuture` may also run its callbacks.
   private static CompletableFuture<Outcome<Long>> proposeWithCallback(
       SingleNodeFixture one, Runnable hook) {
     CompletableFuture<Void> chained = new CompletableFuture<>();
@@ -254,17 +248,15 @@ class StateMachineFailureTest {
     return result;
   }
 
-  /** Makes the call on a new thread, because the codec may block it. */
+  /// Makes the call on a new thread, because the codec may block it.
   private static CompletableFuture<Outcome<Long>> onOwnThread(
       Supplier<CompletableFuture<Outcome<Long>>> call) {
     return CompletableFuture.completedFuture(call)
         .thenComposeAsync(Supplier::get, Thread.ofPlatform().daemon().name("caller")::start);
   }
 
-  /**
-   * Proposes the same command twice in one session, to make the node call the reply decoder. The
-   * node decodes a reply only when it answers a retry from its cache of encoded replies.
-   */
+  /// Proposes the same command twice in one session, to make the node call the reply decoder. The
+  /// node decodes a reply only when it answers a retry from its cache of encoded replies.
   private static CompletableFuture<Outcome<Long>> duplicate(
       SingleNodeFixture one, String point, Runnable hook) {
     RaftSession<String, Long> session = committed(one.node.openSession());
@@ -305,7 +297,7 @@ class StateMachineFailureTest {
     };
   }
 
-  /** Classifies the result that the caller sees within the given time. */
+  /// Classifies the result that the caller sees within the given time.
   private static Result resultOf(CompletableFuture<Outcome<Long>> call, Duration time) {
     Outcome<Long> outcome;
     try {

@@ -6,11 +6,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/**
- * A state machine and codecs that count commands and let a test inject behavior. A hook registered
- * under a name, such as {@code "commands.decode"}, runs each time that point is reached until it is
- * removed.
- */
+/// A state machine and codecs that count commands and let a test inject behavior. A hook registered
+/// under a name, such as `"commands.decode"`, runs each time that point is reached until it is
+/// removed.
 final class StateMachineWithHooks implements StateMachine<String, Long> {
   private final Map<String, Runnable> hooks = new ConcurrentHashMap<>();
   private long count;

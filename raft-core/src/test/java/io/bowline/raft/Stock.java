@@ -10,7 +10,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The second version of a service with a binary codec. */
+/// The second version of a service with a binary codec.
 final class Stock implements StateMachine<Stock.Add, Long> {
   static final int LEVEL = 2;
 

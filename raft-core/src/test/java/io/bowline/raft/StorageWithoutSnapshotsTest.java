@@ -16,7 +16,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A storage without snapshots would forget that its replica is outvoted. */
+/// A storage without snapshots would forget that its replica is outvoted.
 class StorageWithoutSnapshotsTest {
   private static final NodeId SELF = NodeId.of("n1");
   private static final GroupId GROUP = GroupId.of("g");

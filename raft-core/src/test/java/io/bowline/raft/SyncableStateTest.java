@@ -45,12 +45,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests how a node treats a {@link SyncableState} that is slow, fails or is too large. */
+/// Tests how a node treats a [SyncableState] that is slow, fails or is too large.
 @Timeout(60)
 class SyncableStateTest {
   private static final int INTERVAL_BYTES = 4 << 10;
 
-  /** Puts each path that ends in {@code database} on another mount than the rest. */
+  /// Puts each path that ends in `database` on another mount than the rest.
   private static final Disk DISK =
       new ForwardingDisk(new FileDisk()) {
         @Override
@@ -73,7 +73,7 @@ class SyncableStateTest {
   private boolean usesFactory;
   private boolean isDeclaredPersistent;
 
-  /** Stores nothing, so a restarted node restores its snapshot. */
+  /// Stores nothing, so a restarted node restores its snapshot.
   private final class Database implements StateMachine<String, Long>, SyncableState {
     @Override
     public void apply(CommittedBatch<String, Long> batch) {
@@ -142,7 +142,7 @@ class SyncableStateTest {
     }
   }
 
-  /** Starts three voters, and returns one that has applied a command. */
+  /// Starts three voters, and returns one that has applied a command.
   private RaftNode<String, Long> start(int level) throws RaftException {
     Membership initial = RestartableClusterFixture.INITIAL_MEMBERS.withFeatureLevel(level);
     for (Member member : initial.members()) {

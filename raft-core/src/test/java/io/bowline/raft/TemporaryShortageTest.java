@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests that a running node repeats the disk operations that lacked a file descriptor. */
+/// Tests that a running node repeats the disk operations that lacked a file descriptor.
 class TemporaryShortageTest {
   @TempDir Path root;
   private final Set<Path> refused = ConcurrentHashMap.newKeySet();
@@ -42,7 +42,7 @@ class TemporaryShortageTest {
     assertThat(members.halted).isEmpty();
   }
 
-  /** Returns a disk that refuses the first open of each matching file by a matching thread. */
+  /// Returns a disk that refuses the first open of each matching file by a matching thread.
   private Disk refusingDisk(String suffix, String thread) {
     return new InterceptingDisk(new FileDisk())
         .before(

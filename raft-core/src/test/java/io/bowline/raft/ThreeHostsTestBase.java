@@ -8,10 +8,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * A base class that gives each test a three-node group with a stable leader, in which every node
- * has applied one command.
- */
+/// A base class that gives each test a three-node group with a stable leader, in which every node
+/// has applied one command.
 abstract class ThreeHostsTestBase {
   ThreeNodeFixture hosts;
 

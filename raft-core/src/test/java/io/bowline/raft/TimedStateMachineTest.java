@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class TimedStateMachineTest {
-  /** Each command but the tick sets a timer, and is its delay in milliseconds. */
+  /// Each command but the tick sets a timer, and is its delay in milliseconds.
   private static class Alarms implements TimedStateMachine<String, Long> {
     final TimerMap<String> timers = new TimerMap<>();
     final List<String> fired = new ArrayList<>();

@@ -38,28 +38,20 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Injects failures into every method of the leader's transport, because applications can supply
- * their own, faulty transport. A failed send must lose only that message. The test also checks that
- * it lists an expected effect for every transport method.
- */
+/// Injects failures into every method of the leader's transport, because applications can supply
+/// their own, faulty transport. A failed send must lose only that message. The test also checks
+/// that it lists an expected effect for every transport method.
 class TransportFailureTest {
-  /** The expected effect of a failing transport call. */
+  /// The expected effect of a failing transport call.
   enum ExpectedEffect {
-    /**
-     * The failed transport call has no effect, like a dropped message. The node keeps running, and
-     * serves again once the fault is cleared.
-     */
+    /// The failed transport call has no effect, like a dropped message. The node keeps running, and
+    /// serves again once the fault is cleared.
     LOST,
-    /**
-     * The exception reaches the caller that opens or closes the host or group, and no resources
-     * leak.
-     */
+    /// The exception reaches the caller that opens or closes the host or group, and no resources
+    /// leak.
     TOLD,
-    /**
-     * The node may halt and report the exception, because the failing method returns information
-     * about a connection that the node cannot work without.
-     */
+    /// The node may halt and report the exception, because the failing method returns information
+    /// about a connection that the node cannot work without.
     MAY_HALT
   }
 
@@ -98,10 +90,8 @@ class TransportFailureTest {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-  /**
-   * The transport methods that node n1 calls while it restarts. If one of them blocks, the other
-   * two nodes must serve without n1.
-   */
+  /// The transport methods that node n1 calls while it restarts. If one of them blocks, the other
+  /// two nodes must serve without n1.
   private static final Set<String> CALLED_ON_RESTART =
       Set.of("Transport.send", "Transport.peers", "GroupLink.sendHandshake", "GroupLink.admit");
 
@@ -165,7 +155,7 @@ class TransportFailureTest {
     assertThat(ROWS.keySet()).containsExactlyElementsOf(allMethods);
   }
 
-  /** The transport must not run on an application thread, which user code may interrupt. */
+  /// The transport must not run on an application thread, which user code may interrupt.
   @Test
   void transportIsNeverCalledOnTheProposingThread() throws Exception {
     members.transportWrapper =
@@ -234,10 +224,8 @@ class TransportFailureTest {
             }));
   }
 
-  /**
-   * If an argument of a transport call is a handler or a connection, wraps it in a proxy so that
-   * faults can be injected into its methods too. The same connection always gets the same proxy.
-   */
+  /// If an argument of a transport call is a handler or a connection, wraps it in a proxy so that
+  /// faults can be injected into its methods too. The same connection always gets the same proxy.
   private @Nullable Object wrapArgument(@Nullable Object given) {
     if (given instanceof TransportHandler handler && !Proxy.isProxyClass(given.getClass())) {
       return faulty(TransportHandler.class, handler);
@@ -268,7 +256,7 @@ class TransportFailureTest {
     return rows(ExpectedEffect.MAY_HALT, Fault.FAILS);
   }
 
-  /** Bootstraps an unrelated group that has the same node IDs. */
+  /// Bootstraps an unrelated group that has the same node IDs.
   private void bootstrapUnrelatedGroup() throws Exception {
     try (RestartableClusterFixture another =
         new RestartableClusterFixture(root.resolve("another"))) {
@@ -277,7 +265,7 @@ class TransportFailureTest {
     }
   }
 
-  /** Opens all three nodes and waits until n1 is leader and has committed a command. */
+  /// Opens all three nodes and waits until n1 is leader and has committed a command.
   private void startGroup() throws Exception {
     members.openAll(BOOTSTRAP);
     await()
@@ -335,7 +323,7 @@ class TransportFailureTest {
     return row.equals("Transport.closeGroup") || row.equals("Transport.leaving");
   }
 
-  /** Makes n1 call the given transport method. For most methods, a restart does that. */
+  /// Makes n1 call the given transport method. For most methods, a restart does that.
   private void provoke(String row) {
     try {
       if (row.equals("Transport.reset") || row.equals("Transport.isAnsweredBy")) {

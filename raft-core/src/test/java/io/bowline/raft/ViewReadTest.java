@@ -37,7 +37,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests reads on a view with real threads, whose handlers block until the test releases them. */
+/// Tests reads on a view with real threads, whose handlers block until the test releases them.
 class ViewReadTest {
   private static final QueryType<String, Long> COUNT =
       QueryType.of("count", Codec.utf8(), Codec.int64())

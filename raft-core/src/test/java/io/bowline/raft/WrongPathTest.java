@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests that a start on a wrong path fails, and does not serve an empty group. */
+/// Tests that a start on a wrong path fails, and does not serve an empty group.
 class WrongPathTest {
   private static final NodeId SELF = NodeId.of("n1");
   private static final GroupId GROUP = GroupId.of("g");
@@ -28,7 +28,7 @@ class WrongPathTest {
   enum Layout {
     GROUP,
     HOST,
-    /** A group directory that is opened through a provider, as under a wrapper. */
+    /// A group directory that is opened through a provider, as under a wrapper.
     PROVIDED
   }
 

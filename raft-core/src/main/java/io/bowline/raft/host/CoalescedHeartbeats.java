@@ -21,19 +21,17 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/**
- * Replaces the heartbeats of all quiesced (idle) groups with one periodic probe to each other host
- * (protocol.md rule 37).
- *
- * <p>A reply must prove more than that the other host is alive: its replica of each group must also
- * still be idle in the same term. Both hosts therefore compute a fingerprint for each idle
- * leader-follower pair, from the group, the two replicas' incarnations (data directory IDs), the
- * term and the heartbeat round. A probe carries the sum of the sender's fingerprints. If the
- * receiver's sum differs, it replies with all of its fingerprints, and the groups missing from that
- * list resume their own heartbeats and timers. Groups also resume if probes go unanswered.
- *
- * <p>Thread-safe.
- */
+/// Replaces the heartbeats of all quiesced (idle) groups with one periodic probe to each other host
+/// (protocol.md rule 37).
+///
+/// A reply must prove more than that the other host is alive: its replica of each group must also
+/// still be idle in the same term. Both hosts therefore compute a fingerprint for each idle
+/// leader-follower pair, from the group, the two replicas' incarnations (data directory IDs), the
+/// term and the heartbeat round. A probe carries the sum of the sender's fingerprints. If the
+/// receiver's sum differs, it replies with all of its fingerprints, and the groups missing from
+/// that list resume their own heartbeats and timers. Groups also resume if probes go unanswered.
+///
+/// Thread-safe.
 public final class CoalescedHeartbeats implements QuiescentGroups {
   private static final int MAX_FINGERPRINTS = Transport.MAX_HOST_MESSAGE_BYTES / Long.BYTES - 4;
 
@@ -41,26 +39,26 @@ public final class CoalescedHeartbeats implements QuiescentGroups {
   private final HostMessageSender sender;
   private final long bootId;
 
-  /** The hosts that share at least one quiesced group with this host. */
+  /// The hosts that share at least one quiesced group with this host.
   private final Map<NodeId, PeerHost> peers = new TreeMap<>();
 
-  /** Creates the instance for a host that has just started. */
+  /// Creates the instance for a host that has just started.
   public CoalescedHeartbeats(NodeEnvironment environment, HostMessageSender sender) {
     this.environment = environment;
     this.sender = sender;
     this.bootId = environment.random("roll calls").nextLong();
   }
 
-  /** Another host, and the quiesced groups that have a member on both that host and this one. */
+  /// Another host, and the quiesced groups that have a member on both that host and this one.
   private static final class PeerHost {
     final NodeId other;
     final Map<Long, MemberWatch> watches = new LinkedHashMap<>();
     long digest;
 
-    /** The send time of the latest probe that the host has answered. */
+    /// The send time of the latest probe that the host has answered.
     long lastContactNanos;
 
-    /** The number of watches that need each timing. The two fields below are their minimum. */
+    /// The number of watches that need each timing. The two fields below are their minimum.
     final Map<Timing, Integer> timings = new LinkedHashMap<>();
 
     long intervalNanos;
@@ -83,21 +81,19 @@ public final class CoalescedHeartbeats implements QuiescentGroups {
     }
   }
 
-  /** How often a group needs a probe, and how long it may wait for a reply. */
+  /// How often a group needs a probe, and how long it may wait for a reply.
   private record Timing(long intervalNanos, long timeoutNanos) {}
 
-  /** Tracks the liveness of one remote member on behalf of one quiesced group. */
+  /// Tracks the liveness of one remote member on behalf of one quiesced group.
   private static final class MemberWatch {
     final PeerHost peer;
     final long fingerprint;
     final Timing timing;
     final Runnable wake;
 
-    /**
-     * The time at which this watch began. When the watch expires, this becomes the time of the last
-     * contact with the member's host, so that later replies from that host no longer count for the
-     * member.
-     */
+    /// The time at which this watch began. When the watch expires, this becomes the time of the
+    /// last contact with the member's host, so that later replies from that host no longer count
+    /// for the member.
     long lastContactNanos;
 
     boolean expired;
@@ -223,10 +219,8 @@ public final class CoalescedHeartbeats implements QuiescentGroups {
     return wakeups;
   }
 
-  /**
-   * Replies to another host's probe, which asks whether both hosts still agree on which groups are
-   * idle.
-   */
+  /// Replies to another host's probe, which asks whether both hosts still agree on which groups are
+  /// idle.
   public void onProbe(NodeId from, HostMessage.Probe probe) {
     boolean isSame;
     List<Long> fingerprints;
@@ -242,11 +236,9 @@ public final class CoalescedHeartbeats implements QuiescentGroups {
         from, new HostMessage.ProbeReply(probe.bootId(), probe.sentNanos(), isSame, fingerprints));
   }
 
-  /**
-   * Handles the reply to a liveness probe. Groups that are idle here but that the other host no
-   * longer lists as idle resume their heartbeats and timers. Groups that became idle very recently
-   * are left alone, because the other host may not know of that yet.
-   */
+  /// Handles the reply to a liveness probe. Groups that are idle here but that the other host no
+  /// longer lists as idle resume their heartbeats and timers. Groups that became idle very recently
+  /// are left alone, because the other host may not know of that yet.
   public void onProbeReply(NodeId from, HostMessage.ProbeReply answer) {
     Set<Long> theirs = new LinkedHashSet<>(answer.fingerprints());
     long sent = answer.sentNanos();

@@ -14,29 +14,25 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * Finds a host that serves a group which has no member on this host, so that a client needs the
- * address of only one live host.
- *
- * <ol>
- *   <li>It asks the hosts that should vote in the group. They lack it if the list has just changed.
- *   <li>It asks the other hosts, once the voters have all denied or have had their head start.
- *   <li>It gives up once all hosts have denied, or at the timeout.
- * </ol>
- *
- * <p>Only a replica that knows a leader counts, so no client is sent to the leftover of a destroyed
- * group. Concurrent callers share a lookup. No result is cached, because a failed lookup is often
- * followed by the creation of the group.
- *
- * <p>Thread-safe, and never blocks.
- */
+/// Finds a host that serves a group which has no member on this host, so that a client needs the
+/// address of only one live host.
+///
+/// 1. It asks the hosts that should vote in the group. They lack it if the list has just changed.
+/// 2. It asks the other hosts, once the voters have all denied or have had their head start.
+/// 3. It gives up once all hosts have denied, or at the timeout.
+///
+/// Only a replica that knows a leader counts, so no client is sent to the leftover of a destroyed
+/// group. Concurrent callers share a lookup. No result is cached, because a failed lookup is often
+/// followed by the creation of the group.
+///
+/// Thread-safe, and never blocks.
 final class GroupLocator {
   private static final long HEAD_START_NANOS = 100_000_000L;
   private static final long TIMEOUT_NANOS = 500_000_000L;
   private static final int MAX_LOOKUPS = 1024;
   private static final int MAX_WAITING_REQUESTS = 16_384;
 
-  /** Ends the retries of a question. */
+  /// Ends the retries of a question.
   private static final HostMessage.Reply NO_LONGER_NEEDED =
       new HostMessage.Reply(0, HostResult.failed("the lookup has ended"));
 
@@ -52,12 +48,10 @@ final class GroupLocator {
     this.requests = requests;
   }
 
-  /**
-   * Looks for the group on behalf of some client requests.
-   *
-   * @return completes on any thread with an address, or with none if the group was not found or too
-   *     many requests are waiting
-   */
+  /// Looks for the group on behalf of some client requests.
+  ///
+  /// @return completes on any thread with an address, or with none if the group was not found or
+  ///   too many requests are waiting
   CompletableFuture<Optional<String>> locate(GroupId group, int requestCount, Autopilot autopilot) {
     Map<NodeId, String> hosts = autopilot.reportingHosts();
     Lookup lookup;
@@ -82,7 +76,7 @@ final class GroupLocator {
   private final class Lookup {
     final CompletableFuture<Optional<String>> result = new CompletableFuture<>();
 
-    /** Guarded by the locator. */
+    /// Guarded by the locator.
     int requestCount;
 
     private final GroupId group;
@@ -106,7 +100,7 @@ final class GroupLocator {
               .runAfterBoth(votersDenied, () -> finish(Optional.empty()));
     }
 
-    /** Returns a future that completes when all these hosts have answered. */
+    /// Returns a future that completes when all these hosts have answered.
     private CompletableFuture<Void> ask(List<NodeId> ids) {
       List<CompletableFuture<?>> answers = new ArrayList<>();
       for (NodeId id : ids) {

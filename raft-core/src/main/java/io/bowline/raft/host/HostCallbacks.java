@@ -8,7 +8,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 
-/** Delivers the progress and result of an operation on a whole host to the callback executor. */
+/// Delivers the progress and result of an operation on a whole host to the callback executor.
 public record HostCallbacks(
     GuardedLogger log,
     NodeEnvironment environment,
@@ -16,7 +16,7 @@ public record HostCallbacks(
     String operation) {
   private static final long START_TIMEOUT_NANOS = 250_000_000L;
 
-  /** Returns the application's future. {@code onEnd} runs when it completes or is cancelled. */
+  /// Returns the application's future. `onEnd` runs when it completes or is cancelled.
   public <T> CompletableFuture<T> deliver(CompletableFuture<T> internal, Runnable onEnd) {
     CompletableFuture<T> result = new CompletableFuture<>();
     var _ = internal.thenAccept(last -> run(() -> result.complete(last)));
@@ -40,10 +40,8 @@ public record HostCallbacks(
     }
   }
 
-  /**
-   * Returns the callback executor with a fallback: if it rejects a task, or has not started the
-   * task after {@link #START_TIMEOUT_NANOS}, another thread runs the task.
-   */
+  /// Returns the callback executor with a fallback: if it rejects a task, or has not started the
+  /// task after [#START_TIMEOUT_NANOS], another thread runs the task.
   public static Executor executor(NodeEnvironment environment) {
     return task -> {
       AtomicBoolean started = new AtomicBoolean();

@@ -19,16 +19,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tells the replicas of a host whether it is drained, and reports the progress of a drain. Each
- * replica's core moves its own leadership away, so a drain continues without a waiting caller.
- *
- * <p>Thread-safe. A timer runs only while replicas remain to be told or a caller waits.
- */
+/// Tells the replicas of a host whether it is drained, and reports the progress of a drain. Each
+/// replica's core moves its own leadership away, so a drain continues without a waiting caller.
+///
+/// Thread-safe. A timer runs only while replicas remain to be told or a caller waits.
 public final class HostDrainer {
   private static final long ROUND_NANOS = 100_000_000;
 
-  /** Telling a replica wakes its group and may start an election, so large hosts are paced. */
+  /// Telling a replica wakes its group and may start an election, so large hosts are paced.
   private static final int GROUPS_PER_ROUND = 32;
 
   private static final int MAX_WAITERS = 64;
@@ -54,22 +52,20 @@ public final class HostDrainer {
   private boolean isStopped;
   private @Nullable Runnable cancelRound;
 
-  /** Creates the drainer of a host that is not drained. */
+  /// Creates the drainer of a host that is not drained.
   public HostDrainer(NodeId self, NodeEnvironment environment, OpenGroups groups) {
     this.self = self;
     this.environment = environment;
     this.groups = groups;
   }
 
-  /** Returns whether the host declines leadership, even if it still leads some groups. */
+  /// Returns whether the host declines leadership, even if it still leads some groups.
   public boolean isDrained() {
     return isDrained;
   }
 
-  /**
-   * Drains the host. The listener and the future are called on a host thread and must not block. If
-   * too many callers wait already, the future completes at once with the current progress.
-   */
+  /// Drains the host. The listener and the future are called on a host thread and must not block.
+  /// If too many callers wait already, the future completes at once with the current progress.
   public synchronized CompletableFuture<HostDrain> drain(
       long timeoutNanos, Consumer<HostDrain> progress) {
     if (!isDrained) {
@@ -84,7 +80,7 @@ public final class HostDrainer {
     return waiter.result;
   }
 
-  /** Lets the host lead again. Waiting calls of {@link #drain} end as not done. */
+  /// Lets the host lead again. Waiting calls of [#drain] end as not done.
   public synchronized void undrain() {
     setDrained(false);
   }
@@ -95,14 +91,14 @@ public final class HostDrainer {
     scheduleRound(0);
   }
 
-  /** Applies a drain to a replica that is listed in {@link OpenGroups} and about to start. */
+  /// Applies a drain to a replica that is listed in [OpenGroups] and about to start.
   public synchronized void onOpening(NodeRuntime replica) {
     if (isDrained) {
       replica.post(new Input.Drain(true));
     }
   }
 
-  /** Ends the waiting calls, because the host is closing. */
+  /// Ends the waiting calls, because the host is closing.
   public void stop() {
     synchronized (this) {
       isStopped = true;
@@ -139,7 +135,7 @@ public final class HostDrainer {
     callbacks.forEach(Runnable::run);
   }
 
-  /** Removes the waiters that are finished, and returns the callbacks to run outside the lock. */
+  /// Removes the waiters that are finished, and returns the callbacks to run outside the lock.
   private List<Runnable> updateWaiters(HostDrain now) {
     List<Runnable> callbacks = new ArrayList<>();
     boolean hasEnded = now.isDone() || !isDrained || isStopped;
@@ -169,7 +165,7 @@ public final class HostDrainer {
     return new HostDrain(isDrained && problems.isEmpty(), replicas.size(), problems);
   }
 
-  /** Returns what the drain of a replica is waiting for, or null if it is done. */
+  /// Returns what the drain of a replica is waiting for, or null if it is done.
   private @Nullable String problem(Replica replica) {
     if (groupsToNotify.contains(replica.group())) {
       return "the group is queued for draining";

@@ -5,10 +5,8 @@ import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.threads.ThreadDeaths;
 import java.util.List;
 
-/**
- * Decides whether a restart would cure a host. The probe computes the answer, because a thread that
- * has run out of memory may be unable to notify anyone. Thread-safe.
- */
+/// Decides whether a restart would cure a host. The probe computes the answer, because a thread
+/// that has run out of memory may be unable to notify anyone. Thread-safe.
 public final class HostLiveness {
   private final OpenGroups groups;
   private final int earlierThreadDeaths = ThreadDeaths.count();

@@ -15,9 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Validates and starts {@code RaftHost.replaceLostReplicas}, and calls back the application. */
+/// Validates and starts `RaftHost.replaceLostReplicas`, and calls back the application.
 public final class HostReplacementCall {
-  /** Lets the replacer end the call itself, with an up-to-date result. */
+  /// Lets the replacer end the call itself, with an up-to-date result.
   private static final long TIMEOUT_GRACE_NANOS = 500_000_000L;
 
   private HostReplacementCall() {}

@@ -12,21 +12,19 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * Bounds the heap that the indexes of a host's shared logs take.
- *
- * <p>An index has a record for every write that is not compacted yet. The snapshot interval limits
- * that only per group and in bytes, so many groups with small writes could fill the heap before any
- * of them takes a snapshot. While the indexes exceed the limit, this class therefore asks the
- * groups with the largest shares for snapshots. A log is compacted up to its older snapshot, so a
- * group that has none is asked twice.
- *
- * <p>Thread-safe.
- */
+/// Bounds the heap that the indexes of a host's shared logs take.
+///
+/// An index has a record for every write that is not compacted yet. The snapshot interval limits
+/// that only per group and in bytes, so many groups with small writes could fill the heap before
+/// any of them takes a snapshot. While the indexes exceed the limit, this class therefore asks the
+/// groups with the largest shares for snapshots. A log is compacted up to its older snapshot, so a
+/// group that has none is asked twice.
+///
+/// Thread-safe.
 public final class LogIndexLimiter {
   private static final int HEAP_DIVISOR = 16;
 
-  /** The indexes are measured each time that they may have grown by this fraction of the limit. */
+  /// The indexes are measured each time that they may have grown by this fraction of the limit.
   private static final int CHECK_DIVISOR = 16;
 
   private final OpenGroups nodes;
@@ -41,7 +39,7 @@ public final class LogIndexLimiter {
     this.limitBytes = environment.maxHeapBytes() / HEAP_DIVISOR;
   }
 
-  /** Replaces the limit, which tests could not reach otherwise. */
+  /// Replaces the limit, which tests could not reach otherwise.
   public void setLimit(long bytes) {
     limitBytes = bytes;
   }

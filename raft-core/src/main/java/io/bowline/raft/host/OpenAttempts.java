@@ -14,21 +14,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tracks the running and the failed attempts to open the replicas of one host directory, and
- * decides when to retry.
- *
- * <p>A failure is forgotten once its replica opens. A replica that later halts, or that the
- * application closes, is therefore never retried.
- *
- * <p>Thread-safe.
- */
+/// Tracks the running and the failed attempts to open the replicas of one host directory, and
+/// decides when to retry.
+///
+/// A failure is forgotten once its replica opens. A replica that later halts, or that the
+/// application closes, is therefore never retried.
+///
+/// Thread-safe.
 final class OpenAttempts {
   private static final long SLOW_SECONDS = 10;
   private static final long MIN_BACKOFF_NANOS = 2_000_000_000L;
   private static final long MAX_BACKOFF_NANOS = 30_000_000_000L;
 
-  /** A retry holds a thread while a damaged database waits for a leader. */
+  /// A retry holds a thread while a damaged database waits for a leader.
   private static final int MAX_RUNNING_RETRIES = 8;
 
   private record Running(long startNanos, CompletableFuture<?> end) {}
@@ -41,16 +39,16 @@ final class OpenAttempts {
   private final Map<GroupId, Running> running = new TreeMap<>();
   private final Map<GroupId, Failure> failures = new TreeMap<>();
 
-  /** The retries that have begun. */
+  /// The retries that have begun.
   private final Map<GroupId, Retry> retries = new TreeMap<>();
 
-  /** The groups that the application is opening by itself, once for each call. */
+  /// The groups that the application is opening by itself, once for each call.
   private final List<GroupId> directOpens = new ArrayList<>();
 
-  /** The groups whose latest open was a retry, which the application may not know of. */
+  /// The groups whose latest open was a retry, which the application may not know of.
   private final Set<GroupId> openedByRetry = new TreeSet<>();
 
-  /** The groups that were stored at startup, and whose first open has not ended. */
+  /// The groups that were stored at startup, and whose first open has not ended.
   private final Set<GroupId> untried;
 
   OpenAttempts(LongSupplier clock, Set<GroupId> stored) {
@@ -84,7 +82,7 @@ final class OpenAttempts {
     untried.remove(group);
   }
 
-  /** Returns false if the application is opening the replica, or has opened it meanwhile. */
+  /// Returns false if the application is opening the replica, or has opened it meanwhile.
   synchronized boolean tryBeginRetry(GroupId group) {
     if (!failures.containsKey(group) || directOpens.contains(group)) {
       return false;
@@ -103,7 +101,7 @@ final class OpenAttempts {
     }
   }
 
-  /** Whether a retry is opening the replica, or was the last to open it. */
+  /// Whether a retry is opening the replica, or was the last to open it.
   synchronized boolean belongsToRetry(GroupId group) {
     return isRetrying(group) || openedByRetry.contains(group);
   }
@@ -112,10 +110,8 @@ final class OpenAttempts {
     return retries.containsKey(group);
   }
 
-  /**
-   * Holds off further retries, and waits for one on another thread to end. It never blocks in the
-   * simulator, which has one thread.
-   */
+  /// Holds off further retries, and waits for one on another thread to end. It never blocks in the
+  /// simulator, which has one thread.
   void beginDirectOpen(GroupId group) throws InterruptedException {
     Retry retry;
     synchronized (this) {
@@ -137,13 +133,13 @@ final class OpenAttempts {
     untried.remove(group);
   }
 
-  /** Returns the end of the running attempt, or null if none runs. */
+  /// Returns the end of the running attempt, or null if none runs.
   synchronized @Nullable CompletableFuture<?> running(GroupId group) {
     Running attempt = running.get(group);
     return attempt == null || attempt.end().isDone() ? null : attempt.end();
   }
 
-  /** Whether an attempt has been running for so long that it may be hung. */
+  /// Whether an attempt has been running for so long that it may be hung.
   synchronized boolean isSlow(GroupId group) {
     Running attempt = running.get(group);
     return attempt != null
@@ -151,7 +147,7 @@ final class OpenAttempts {
         && clock.getAsLong() - attempt.startNanos() >= TimeUnit.SECONDS.toNanos(SLOW_SECONDS);
   }
 
-  /** Describes a slow or failed attempt, or returns null if there is neither. */
+  /// Describes a slow or failed attempt, or returns null if there is neither.
   synchronized @Nullable String problem(GroupId group) {
     Failure last = failures.get(group);
     if (!isSlow(group)) {
@@ -163,7 +159,7 @@ final class OpenAttempts {
         : last.error() + " (a retry " + slow + ")";
   }
 
-  /** Returns the groups whose backoff has ended, the longest waiting first. */
+  /// Returns the groups whose backoff has ended, the longest waiting first.
   synchronized List<GroupId> dueRetries() {
     long now = clock.getAsLong();
     return failures.entrySet().stream()

@@ -19,23 +19,19 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
 
-/**
- * Opens many groups concurrently, but no faster than they find leaders. Opening all of them at once
- * would overload the host, delay heartbeats and cause repeated elections.
- *
- * <p>Thread-safe.
- */
+/// Opens many groups concurrently, but no faster than they find leaders. Opening all of them at
+/// once would overload the host, delay heartbeats and cause repeated elections.
+///
+/// Thread-safe.
 public final class PacedGroupOpener {
   private static final long POLL_INTERVAL_NANOS = 20_000_000L;
 
   private static final int MAX_CONCURRENT_OPENS = 8;
 
-  /**
-   * An open that takes this long may be hung, so it stops counting towards the concurrency limit.
-   */
+  /// An open that takes this long may be hung, so it stops counting towards the concurrency limit.
   private static final long SLOW_OPEN_NANOS = 2_000_000_000L;
 
-  /** Opening pauses while this many recently opened groups have no leader. */
+  /// Opening pauses while this many recently opened groups have no leader.
   private static final int MAX_LEADERLESS = 32;
 
   private final NodeId self;
@@ -51,10 +47,10 @@ public final class PacedGroupOpener {
   private final Deque<GroupId> waiting;
   private final StartupElectionTracker elections;
 
-  /** The start times of the opens that count towards the concurrency limit. */
+  /// The start times of the opens that count towards the concurrency limit.
   private final Map<GroupId, Long> startedAt = new TreeMap<>();
 
-  /** Creates an opener. The {@code opening} function opens one group. */
+  /// Creates an opener. The `opening` function opens one group.
   public PacedGroupOpener(
       NodeId self,
       NodeEnvironment environment,
@@ -75,7 +71,7 @@ public final class PacedGroupOpener {
     groups.forEach(group -> results.put(group, new CompletableFuture<>()));
   }
 
-  /** Starts opening the groups, and returns the future result of each. */
+  /// Starts opening the groups, and returns the future result of each.
   public Map<GroupId, CompletableFuture<HostResult>> start() {
     tick();
     return results;
@@ -100,7 +96,7 @@ public final class PacedGroupOpener {
     }
   }
 
-  /** Whether the replica has a leader, or will hold no election because it cannot take part. */
+  /// Whether the replica has a leader, or will hold no election because it cannot take part.
   private boolean isSettled(GroupId group) {
     Replica node = openGroups.replica(group);
     if (node == null) {
@@ -125,10 +121,8 @@ public final class PacedGroupOpener {
     return margin > 0;
   }
 
-  /**
-   * Returns whether the other host is responding to this one, even if it has not opened the given
-   * replica's group yet.
-   */
+  /// Returns whether the other host is responding to this one, even if it has not opened the given
+  /// replica's group yet.
   private boolean isResponding(NodeId other, Replica node) {
     try {
       return other.equals(self) || transport.isAnsweredBy(other);
@@ -146,10 +140,8 @@ public final class PacedGroupOpener {
     }
   }
 
-  /**
-   * Fails the groups that are still queued. Called when the host closes, because its timers then
-   * stop.
-   */
+  /// Fails the groups that are still queued. Called when the host closes, because its timers then
+  /// stop.
   public synchronized void stop() {
     waiting.forEach(group ->
         Objects.requireNonNull(results.get(group))

@@ -8,7 +8,7 @@ import io.bowline.raft.storage.shared.SharedLog;
 import java.util.List;
 import java.util.Objects;
 
-/** Presents the shared log of a host directory to the scrubber. */
+/// Presents the shared log of a host directory to the scrubber.
 record SharedLogScrubTarget(SharedLog log, OpenGroups nodes) implements ScrubTarget {
   @Override
   public List<StoredFile> files() {

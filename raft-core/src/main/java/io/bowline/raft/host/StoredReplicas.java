@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Finds, creates and destroys a host's replicas, for replacements and autopilot. Thread-safe. */
+/// Finds, creates and destroys a host's replicas, for replacements and autopilot. Thread-safe.
 public record StoredReplicas(
     OpenGroups open, List<ReplicaDirectory> directories, ReplicaRequestGuard guard)
     implements ReplicaStore {
@@ -105,7 +105,7 @@ public record StoredReplicas(
     directories.forEach(directory -> directory.retryFailedOpens(selection));
   }
 
-  /** Returns the groups that more than one directory stores, sorted. */
+  /// Returns the groups that more than one directory stores, sorted.
   public List<GroupId> duplicateGroups() {
     return groups().stream()
         .filter(group -> directories.stream().filter(one -> one.holds(group)).count() > 1)

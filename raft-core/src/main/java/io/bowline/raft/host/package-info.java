@@ -1,8 +1,6 @@
-/**
- * The machinery below {@code RaftHost} and {@code HostDirectory}: message routing, coalesced
- * heartbeats, draining, and opening, creating and destroying replicas
- * (docs/design/architecture.md). Start with {@code MultiGroupServices}.
- */
+/// The machinery below `RaftHost` and `HostDirectory`: message routing, coalesced heartbeats,
+/// draining, and opening, creating and destroying replicas (docs/design/architecture.md). Start
+/// with `MultiGroupServices`.
 @NullMarked
 package io.bowline.raft.host;
 

@@ -21,16 +21,14 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads applied entries for an archiver.
- *
- * <p>A read runs on the background executor and leaves no state behind. It therefore holds back
- * neither commits nor compaction, and does not wake a quiescent group. Thread-safe.
- */
+/// Reads applied entries for an archiver.
+///
+/// A read runs on the background executor and leaves no state behind. It therefore holds back
+/// neither commits nor compaction, and does not wake a quiescent group. Thread-safe.
 public final class AppliedEntryServer {
   private static final long MAX_REPLY_BYTES = 4 << 20;
 
-  /** A reply is read in parts, because the Raft stage needs the tail cache's lock too. */
+  /// A reply is read in parts, because the Raft stage needs the tail cache's lock too.
   private static final long PART_BYTES = 256 << 10;
 
   private final GuardedEnvironment environment;
@@ -63,7 +61,7 @@ public final class AppliedEntryServer {
     this.reader = new CommittedEntryReader(tail, setup.storage());
   }
 
-  /** Starts a read. Its future completes on the callback executor. */
+  /// Starts a read. Its future completes on the callback executor.
   public CompletableFuture<Outcome<AppliedEntries>> read(
       @Nullable FoundingId expected, long firstIndex) {
     CompletableFuture<Outcome<AppliedEntries>> result = new CompletableFuture<>();
@@ -80,7 +78,7 @@ public final class AppliedEntryServer {
     return result;
   }
 
-  /** Exports an archiver's progress. Its reads show none, because they continue on a full disk. */
+  /// Exports an archiver's progress. Its reads show none, because they continue on a full disk.
   public void reportArchived(long epochSeconds) {
     if (lifecycle.unavailable(handshake) == null) {
       metrics.setArchivedUntil(epochSeconds);

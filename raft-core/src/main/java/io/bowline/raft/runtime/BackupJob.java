@@ -23,15 +23,13 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Takes a snapshot and writes it to a user's output stream as a backup.
- *
- * <p>The stream may block indefinitely, so it is written on a spare thread. At the deadline the
- * snapshot is closed without waiting for that thread, because an open snapshot prevents log
- * compaction.
- *
- * <p>Shared by that thread and the callback executor, under this object's lock.
- */
+/// Takes a snapshot and writes it to a user's output stream as a backup.
+///
+/// The stream may block indefinitely, so it is written on a spare thread. At the deadline the
+/// snapshot is closed without waiting for that thread, because an open snapshot prevents log
+/// compaction.
+///
+/// Shared by that thread and the callback executor, under this object's lock.
 final class BackupJob {
   private static final int STALL_SECONDS = 60;
   private static final int CHECK_SECONDS = 5;
@@ -70,7 +68,7 @@ final class BackupJob {
     this.receiver = receiver;
   }
 
-  /** Starts the backup. {@code takeSnapshot} must answer on the callback executor. */
+  /// Starts the backup. `takeSnapshot` must answer on the callback executor.
   void start(OptionalLong timeoutNanos, Consumer<Consumer<SnapshotOutcome>> takeSnapshot) {
     timeoutNanos.ifPresentOrElse(this::scheduleTimeout, () -> checkProgress(progress(), 0));
     if (head == null) {
@@ -90,7 +88,7 @@ final class BackupJob {
     schedule(nanos, () -> complete(timedOut));
   }
 
-  /** Fails the backup if it has stood at {@code last} for too long, or else checks again later. */
+  /// Fails the backup if it has stood at `last` for too long, or else checks again later.
   private void checkProgress(Progress last, int idleSeconds) {
     Progress now = progress();
     int idle = now.equals(last) ? idleSeconds : 0;
@@ -156,7 +154,7 @@ final class BackupJob {
     }
   }
 
-  /** Distinguishes a failure of the user's output stream from a failure to read the snapshot. */
+  /// Distinguishes a failure of the user's output stream from a failure to read the snapshot.
   private static final class SinkFailed extends IOException {
     private static final long serialVersionUID = 1L;
 
@@ -223,7 +221,7 @@ final class BackupJob {
     }
   }
 
-  /** Completes the backup on the callback executor. Only the first call has an effect. */
+  /// Completes the backup on the callback executor. Only the first call has an effect.
   private void complete(BackupOutcome outcome) {
     SnapshotReader open;
     synchronized (this) {

@@ -11,13 +11,11 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Passes inputs to the Raft core, which does no I/O itself, and executes the effects (such as
- * writes and sends) that it returns. Effects run only after the core has returned, so it is never
- * re-entered.
- *
- * <p>Owned by the Raft stage.
- */
+/// Passes inputs to the Raft core, which does no I/O itself, and executes the effects (such as
+/// writes and sends) that it returns. Effects run only after the core has returned, so it is never
+/// re-entered.
+///
+/// Owned by the Raft stage.
 final class CoreDriver {
   private final RaftCore core;
   private final EffectRunner runner;
@@ -55,10 +53,8 @@ final class CoreDriver {
     return core.status();
   }
 
-  /**
-   * Passes the applied index to the Raft core, which includes it in heartbeat replies and completes
-   * the requests that wait for an index to be applied.
-   */
+  /// Passes the applied index to the Raft core, which includes it in heartbeat replies and
+  /// completes the requests that wait for an index to be applied.
   void reportAppliedIndex(long now) {
     long index = applied.getAsLong();
     if (index != reportedAppliedIndex) {
@@ -67,23 +63,19 @@ final class CoreDriver {
     }
   }
 
-  /**
-   * Publishes the commit and durable indexes after a loop iteration, and returns the highest index
-   * that may be applied.
-   *
-   * @param mayBatch whether a follower may leave its apply stage asleep
-   */
+  /// Publishes the commit and durable indexes after a loop iteration, and returns the highest index
+  /// that may be applied.
+  ///
+  /// @param mayBatch whether a follower may leave its apply stage asleep
   long finishIteration(long now, boolean mayBatch) {
     peerMetrics.sampleIfDue(now, core::status);
     return runner.publishProgress(mayBatch);
   }
 
-  /**
-   * Passes one input to the Raft core and executes the resulting effects. If an effect has an
-   * immediate result, that result is passed to the core too.
-   *
-   * @return why the proposals in the payload were refused, or null if they were not
-   */
+  /// Passes one input to the Raft core and executes the resulting effects. If an effect has an
+  /// immediate result, that result is passed to the core too.
+  ///
+  /// @return why the proposals in the payload were refused, or null if they were not
   @Nullable Refusal step(Input input, CoreInputPayload payload, long now) {
     reportPeerContacts(now);
     if (input instanceof Input.Durable durable) {
@@ -99,10 +91,8 @@ final class CoreDriver {
     return refusal;
   }
 
-  /**
-   * Tells the Raft core of a quiescent group when this host last heard from each peer. The core
-   * cannot know that itself, because an idle group exchanges no heartbeats (protocol.md rule 37).
-   */
+  /// Tells the Raft core of a quiescent group when this host last heard from each peer. The core
+  /// cannot know that itself, because an idle group exchanges no heartbeats (protocol.md rule 37).
   private void reportPeerContacts(long now) {
     if (runner.quiescence.isQuiescent()) {
       runner.quiescence.peerContacts().forEach(heard -> run(heard, CoreInputPayload.NOTHING, now));

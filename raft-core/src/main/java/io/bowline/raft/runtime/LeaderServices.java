@@ -7,31 +7,27 @@ import io.bowline.raft.runtime.observe.NodeEventListener.LeaderView;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Notifies the components that work only on a leader whose state is up to date: the scheduler of
- * ticks, the corrector of the date, the dispatchers of calls, and the application's leader tasks.
- *
- * <p>Services are added before the node starts.
- */
+/// Notifies the components that work only on a leader whose state is up to date: the scheduler of
+/// ticks, the corrector of the date, the dispatchers of calls, and the application's leader tasks.
+///
+/// Services are added before the node starts.
 public final class LeaderServices {
-  /** A component that works while the node leads. Its methods must not wait for other stages. */
+  /// A component that works while the node leads. Its methods must not wait for other stages.
   public interface Service {
-    /** Called once, when the node starts. */
+    /// Called once, when the node starts.
     default void start() {}
 
-    /**
-     * Called on the apply stage after each batch that ends in the term which this node leads. The
-     * leadership may end at any moment, even before this call.
-     */
+    /// Called on the apply stage after each batch that ends in the term which this node leads. The
+    /// leadership may end at any moment, even before this call.
     void onBatchApplied(long term);
 
-    /** Called on the Raft stage after the role, term or known leader changed. */
+    /// Called on the Raft stage after the role, term or known leader changed.
     void onRoleChanged();
 
-    /** Called on the Raft stage after the effective membership or its settings changed. */
+    /// Called on the Raft stage after the effective membership or its settings changed.
     default void onMembershipChanged() {}
 
-    /** Called once on the Raft stage, when the node closes or halts. */
+    /// Called once on the Raft stage, when the node closes or halts.
     void stop();
   }
 
@@ -39,7 +35,7 @@ public final class LeaderServices {
   private final NodeLifecycle lifecycle;
   private final ReplicaComparator comparator;
 
-  /** The term of the last entry that this node has applied since it started, or 0. */
+  /// The term of the last entry that this node has applied since it started, or 0.
   private volatile long appliedTerm;
 
   LeaderServices(NodeLifecycle lifecycle, ReplicaComparator comparator) {
@@ -65,7 +61,7 @@ public final class LeaderServices {
     }
   }
 
-  /** Whether the node leads, and has applied the first entry of its term. Thread-safe. */
+  /// Whether the node leads, and has applied the first entry of its term. Thread-safe.
   boolean isReadyLeader() {
     return leads(appliedTerm);
   }

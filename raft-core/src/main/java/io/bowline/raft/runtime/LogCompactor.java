@@ -9,15 +9,14 @@ import io.bowline.raft.runtime.snapshot.SnapshotPolicy;
 import java.util.List;
 import java.util.concurrent.Executor;
 
-/**
- * Compacts the log after a snapshot. A leader stops short of the entries that a member lacks, if
- * {@link SnapshotPolicy#absentLogLimit} allows all of them, and then checks again every second.
- *
- * <p>A leader that steps down after a failed copy keeps those entries under the same limit. Its
- * successor has retained none, and may be unable to write a copy too, so the leadership can return.
- *
- * <p>Owned by the Raft stage, except for {@link #compact} and {@link #onPeerSnapshotFailed}.
- */
+/// Compacts the log after a snapshot. A leader stops short of the entries that a member lacks, if
+/// [SnapshotPolicy#absentLogLimit] allows all of them, and then checks again every second.
+///
+/// A leader that steps down after a failed copy keeps those entries under the same limit. Its
+/// successor has retained none, and may be unable to write a copy too, so the leadership can
+/// return.
+///
+/// Owned by the Raft stage, except for [#compact] and [#onPeerSnapshotFailed].
 final class LogCompactor {
   private static final long CHECK_NANOS = 1_000_000_000L;
 
@@ -31,13 +30,13 @@ final class LogCompactor {
   private final WakeupTimer timer;
   private volatile Target target = new Target(0, 0);
 
-  /** This group's part of {@link HostLoad#retainedLogBytes}. */
+  /// This group's part of [HostLoad#retainedLogBytes].
   private long retainedBytes;
 
-  /** The peers at the last check. They outlast the leadership only if a copy has failed. */
+  /// The peers at the last check. They outlast the leadership only if a copy has failed.
   private List<CoreStatus.Replication> peers = List.of();
 
-  /** True from a failed copy for a peer until nothing is retained. */
+  /// True from a failed copy for a peer until nothing is retained.
   private volatile boolean hasCopyFailed;
 
   LogCompactor(
@@ -56,7 +55,7 @@ final class LogCompactor {
         new WakeupTimer(setup.environment(), CHECK_NANOS, () -> background.execute(this::check));
   }
 
-  /** Compacts up to the index. A database size of 0 retains nothing. Blocks on the disk. */
+  /// Compacts up to the index. A database size of 0 retains nothing. Blocks on the disk.
   void compact(long index, long databaseBytes) {
     target = new Target(index, databaseBytes);
     if (databaseBytes == 0 && !writer.isDiskFull()) {

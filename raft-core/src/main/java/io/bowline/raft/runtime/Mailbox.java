@@ -21,29 +21,27 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The input queue of the node's event loop (the Raft stage).
- *
- * <p>Client requests and peer messages enter through {@code offer}, which enforces the limits; the
- * caller must then wake the loop. Results of the node's own work, such as completed log writes,
- * wake the loop themselves. They are never rejected, because there can be no more of them than the
- * tasks that the loop started.
- *
- * <p>Any thread may add items. Only the Raft stage removes them.
- */
+/// The input queue of the node's event loop (the Raft stage).
+///
+/// Client requests and peer messages enter through `offer`, which enforces the limits; the caller
+/// must then wake the loop. Results of the node's own work, such as completed log writes, wake the
+/// loop themselves. They are never rejected, because there can be no more of them than the tasks
+/// that the loop started.
+///
+/// Any thread may add items. Only the Raft stage removes them.
 public final class Mailbox implements LogWriter.Listener {
-  /** An element of the queue. */
+  /// An element of the queue.
   sealed interface Item {}
 
-  /** Proposals that one caller submitted together. */
+  /// Proposals that one caller submitted together.
   public record Proposals(List<? extends Proposal> proposals, long bytes) implements Item {}
 
-  /** Queries that one caller submitted together. */
+  /// Queries that one caller submitted together.
   public record Queries(List<? extends Query> queries) implements Item {}
 
-  /** A peer's message. */
+  /// A peer's message.
   record Received(Message message, Incarnation sender) implements Item {
-    /** The size of the entries or snapshot chunk in the message; 0 for other messages. */
+    /// The size of the entries or snapshot chunk in the message; 0 for other messages.
     long entryBytes() {
       return message instanceof Message.AppendEntries append
           ? append.entries().byteLength()
@@ -51,28 +49,26 @@ public final class Mailbox implements LogWriter.Listener {
     }
   }
 
-  /**
-   * An event from another part of this node, such as a completed log write, that is passed to the
-   * Raft core unchanged.
-   */
+  /// An event from another part of this node, such as a completed log write, that is passed to the
+  /// Raft core unchanged.
   record CoreInput(Input input) implements Item {}
 
-  /** The result of background I/O for replication. */
+  /// The result of background I/O for replication.
   record Transfer(ReplicationIoResult result) implements Item {}
 
-  /** A membership change or a leadership transfer. */
+  /// A membership change or a leadership transfer.
   record Admin(AdminRequests.Request request) implements Item {}
 
-  /** A request to transfer leadership and then close the node, by the deadline at the latest. */
+  /// A request to transfer leadership and then close the node, by the deadline at the latest.
   record Close(long deadlineNanos) implements Item {}
 
-  /** The log has run out of disk space, or has space again. */
+  /// The log has run out of disk space, or has space again.
   record DiskSpace(boolean available) implements Item {}
 
-  /** A failed log write. The node notifies the core and then halts. */
+  /// A failed log write. The node notifies the core and then halts.
   record WriteFailed(long write, IOException cause) implements Item {}
 
-  /** A task to run on the Raft stage. */
+  /// A task to run on the Raft stage.
   record Task(Runnable task) implements Item {}
 
   private final ConcurrentLinkedQueue<Item> items = new ConcurrentLinkedQueue<>();
@@ -80,12 +76,10 @@ public final class Mailbox implements LogWriter.Listener {
   private final AtomicInteger messages = new AtomicInteger();
   private final AtomicLong messageBytes = new AtomicLong();
 
-  /**
-   * Bytes reserved in the host's budget, from a message's arrival until its entries are durable.
-   */
+  /// Bytes reserved in the host's budget, from a message's arrival until its entries are durable.
   private final AtomicLong reservedBytes = new AtomicLong();
 
-  /** The part of {@link #reservedBytes} that has left the queue. Owned by the Raft stage. */
+  /// The part of [#reservedBytes] that has left the queue. Owned by the Raft stage.
   private long polledBytes;
 
   private final ReceiveBudget budget;
@@ -95,14 +89,12 @@ public final class Mailbox implements LogWriter.Listener {
   private final Runnable wake;
   private final Runnable wakeInline;
 
-  /**
-   * Creates an empty mailbox.
-   *
-   * @param undurableBytes supplies the size of the entries and snapshot chunks that have left the
-   *     mailbox but are not on disk yet
-   * @param wake schedules the loop on its executor
-   * @param wakeInline like {@code wake}, but may run the loop on the calling thread
-   */
+  /// Creates an empty mailbox.
+  ///
+  /// @param undurableBytes supplies the size of the entries and snapshot chunks that have left the
+  ///   mailbox but are not on disk yet
+  /// @param wake schedules the loop on its executor
+  /// @param wakeInline like `wake`, but may run the loop on the calling thread
   public Mailbox(
       RuntimeConfig config,
       AdmissionControl admission,
@@ -118,7 +110,7 @@ public final class Mailbox implements LogWriter.Listener {
     this.wakeInline = wakeInline;
   }
 
-  /** Queues the proposals and returns null, or returns a refusal that names the exceeded limit. */
+  /// Queues the proposals and returns null, or returns a refusal that names the exceeded limit.
   public @Nullable Refusal offer(Proposals waiting) {
     int count = waiting.proposals().size();
     if (count == 1 && waiting.proposals().getFirst().correctsDate) {
@@ -136,7 +128,7 @@ public final class Mailbox implements LogWriter.Listener {
     return enqueueIfAdmitted(waiting, waiting.proposals(), refusal);
   }
 
-  /** Queues the queries and returns null, or returns a refusal that names the exceeded limit. */
+  /// Queues the queries and returns null, or returns a refusal that names the exceeded limit.
   public @Nullable Refusal offer(Queries waiting) {
     int count = waiting.queries().size();
     Refusal refusal = reserveItems(count);
@@ -166,9 +158,7 @@ public final class Mailbox implements LogWriter.Listener {
     return shareRefusal;
   }
 
-  /**
-   * Counts the requests as queued, even if it refuses them. The caller undoes that on any refusal.
-   */
+  /// Counts the requests as queued, even if it refuses them. The caller undoes that on any refusal.
   private @Nullable Refusal reserveItems(int count) {
     int queued = callerItems.getAndAdd(count);
     return queued + count > config.maxMailboxItems() && queued > 0
@@ -176,7 +166,7 @@ public final class Mailbox implements LogWriter.Listener {
         : null;
   }
 
-  /** Queues a peer's message, or drops it to bound memory use. Raft tolerates lost messages. */
+  /// Queues a peer's message, or drops it to bound memory use. Raft tolerates lost messages.
   boolean offer(Received received) {
     long bytes = received.entryBytes();
     // The byte limits do not apply to heartbeats, so a slow follower still hears from its leader.
@@ -201,19 +191,15 @@ public final class Mailbox implements LogWriter.Listener {
     return true;
   }
 
-  /**
-   * Returns how many unacknowledged snapshot bytes the leader may send without risking a drop. The
-   * window shrinks as the host's groups queue more, but stays positive, because 0 would tell the
-   * leader that this node queues no chunks at all.
-   */
+  /// Returns how many unacknowledged snapshot bytes the leader may send without risking a drop. The
+  /// window shrinks as the host's groups queue more, but stays positive, because 0 would tell the
+  /// leader that this node queues no chunks at all.
   long snapshotWindow() {
     return Math.max(1, Math.min(config.maxReceivedBytes() / 2, budget.freeBytes()));
   }
 
-  /**
-   * Returns the bytes of handled messages to the host's budget, except for entries that a running
-   * node has yet to make durable. The Raft stage calls this after each iteration.
-   */
+  /// Returns the bytes of handled messages to the host's budget, except for entries that a running
+  /// node has yet to make durable. The Raft stage calls this after each iteration.
   void releaseHandledBytes(boolean stopped) {
     if (stopped) {
       admission.onStopped();
@@ -227,7 +213,7 @@ public final class Mailbox implements LogWriter.Listener {
     }
   }
 
-  /** Queues an internal item, without checking limits, and wakes the loop. */
+  /// Queues an internal item, without checking limits, and wakes the loop.
   void put(Item item) {
     items.add(item);
     wake.run();
@@ -241,12 +227,12 @@ public final class Mailbox implements LogWriter.Listener {
     put(new Transfer(result));
   }
 
-  /** Runs the task on the Raft stage, even after the node has stopped. */
+  /// Runs the task on the Raft stage, even after the node has stopped.
   void execute(Runnable task) {
     put(new Task(task));
   }
 
-  /** Makes the loop run one more iteration. */
+  /// Makes the loop run one more iteration.
   void requestIteration() {
     execute(() -> {});
   }
@@ -293,10 +279,8 @@ public final class Mailbox implements LogWriter.Listener {
     return item;
   }
 
-  /**
-   * Whether the queued requests may wait for more: they are fewer than wanted, and so far from the
-   * limit that waiting causes no refusal.
-   */
+  /// Whether the queued requests may wait for more: they are fewer than wanted, and so far from the
+  /// limit that waiting causes no refusal.
   boolean hasFewerRequestsThan(int wanted) {
     return callerItems.get() < Math.min(wanted, config.maxMailboxItems() / 4);
   }

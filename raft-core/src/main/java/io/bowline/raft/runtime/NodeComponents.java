@@ -67,14 +67,11 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Constructs the components of one node, and connects them. {@link NodeRuntime} starts and stops
- * them.
- *
- * <p>The constructor calls no instance method, so the compiler rejects any use of a component that
- * does not exist yet. A component that must call a later one receives a reference to one of the
- * methods below, which it must not call before the node starts.
- */
+/// Constructs the components of one node, and connects them. [NodeRuntime] starts and stops them.
+///
+/// The constructor calls no instance method, so the compiler rejects any use of a component that
+/// does not exist yet. A component that must call a later one receives a reference to one of the
+/// methods below, which it must not call before the node starts.
 final class NodeComponents {
   static final Refusal OUTVOTED =
       new Refusal.NotServed(
@@ -110,7 +107,7 @@ final class NodeComponents {
   final EffectRunner runner;
   final AppliedEntryServer appliedEntries;
 
-  /** The log prefix that a snapshot or a durable state machine covered at startup, if any. */
+  /// The log prefix that a snapshot or a durable state machine covered at startup, if any.
   final @Nullable SnapshotMeta committedAtStart;
 
   private final RaftStorage storage;
@@ -121,15 +118,13 @@ final class NodeComponents {
   private final StateLossHandler stateLoss;
   private final Consumer<NodeLifecycle.StopReason> stopStages;
 
-  /** The last request ID given to a batch of proposals or reads. Owned by the Raft stage. */
+  /// The last request ID given to a batch of proposals or reads. Owned by the Raft stage.
   private long lastTicket;
 
-  /**
-   * Constructs the components without starting them.
-   *
-   * @param onBootstrapped receives the group's first membership, once it is durable
-   * @param stopStages runs once, on the Raft stage, when the node closes or halts
-   */
+  /// Constructs the components without starting them.
+  ///
+  /// @param onBootstrapped receives the group's first membership, once it is durable
+  /// @param stopStages runs once, on the Raft stage, when the node closes or halts
   NodeComponents(
       NodeSetup setup,
       Consumer<Membership> onBootstrapped,
@@ -454,17 +449,15 @@ final class NodeComponents {
     return lifecycle.view().leader() != null;
   }
 
-  /** Wakes the Raft stage only if it is waiting for the applied index to advance. */
+  /// Wakes the Raft stage only if it is waiting for the applied index to advance.
   private void onApplied() {
     if (health.awaitsApply() || lifecycle.isClosingGracefully()) {
       loop.wake();
     }
   }
 
-  /**
-   * Discards the log prefix, up to {@code limit}, that neither a retained snapshot nor a snapshot
-   * transfer needs.
-   */
+  /// Discards the log prefix, up to `limit`, that neither a retained snapshot nor a snapshot
+  /// transfer needs.
   private void compactLog(long limit, boolean mayRetain) {
     SnapshotFiles files = storage.snapshots();
     long index = Math.min(limit, transfer.compactableIndex(files, state.store()::logBytesAfter));
@@ -480,7 +473,7 @@ final class NodeComponents {
     }
   }
 
-  /** Stops or resumes serving (protocol.md rule 45). */
+  /// Stops or resumes serving (protocol.md rule 45).
   private void onOutvoted(boolean outvoted) {
     pending.setOutvoted(outvoted);
     mailbox.post(new Input.Outvoted(outvoted));

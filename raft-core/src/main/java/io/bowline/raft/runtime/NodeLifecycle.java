@@ -24,38 +24,36 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Decides whether a node accepts requests and when it stops.
- *
- * <pre>
- * OPEN -> CLOSE_REQUESTED -> TRANSFERRING -> STOPPING
- * </pre>
- *
- * <p>Only a leader with other voters passes through the two middle states: it transfers leadership
- * and then follows its successor until its pending proposals have completed, for at most 1.25
- * election timeouts (protocol.md rule 28). Any other close, and a halt in any state, goes straight
- * to {@code STOPPING}. The node is closed once the log is closed, the state machine has returned
- * from its last call and the metrics sink is closed.
- *
- * <p>Independently of these states, a node rejects requests before bootstrap completes and after it
- * has been removed from the group.
- *
- * <p>State transitions are atomic and may happen on any thread. The Raft stage owns the timers.
- */
+/// Decides whether a node accepts requests and when it stops.
+///
+/// ```
+/// OPEN -> CLOSE_REQUESTED -> TRANSFERRING -> STOPPING
+/// ```
+///
+/// Only a leader with other voters passes through the two middle states: it transfers leadership
+/// and then follows its successor until its pending proposals have completed, for at most 1.25
+/// election timeouts (protocol.md rule 28). Any other close, and a halt in any state, goes straight
+/// to `STOPPING`. The node is closed once the log is closed, the state machine has returned from
+/// its last call and the metrics sink is closed.
+///
+/// Independently of these states, a node rejects requests before bootstrap completes and after it
+/// has been removed from the group.
+///
+/// State transitions are atomic and may happen on any thread. The Raft stage owns the timers.
 final class NodeLifecycle {
   private enum State {
     OPEN,
-    /** A leader is closing, and the Raft stage has not seen the request yet. */
+    /// A leader is closing, and the Raft stage has not seen the request yet.
     CLOSE_REQUESTED,
-    /** The closing node is transferring leadership, or draining its requests afterwards. */
+    /// The closing node is transferring leadership, or draining its requests afterwards.
     TRANSFERRING,
-    /** The stages are stopping or have stopped. This state is final. */
+    /// The stages are stopping or have stopped. This state is final.
     STOPPING
   }
 
-  /** Why and when the node stopped. {@code haltReason} is null for a normal close. */
+  /// Why and when the node stopped. `haltReason` is null for a normal close.
   record StopReason(@Nullable String haltReason, @Nullable Throwable cause, long atNanos) {
-    /** The explanation given to callers whose requests may still take effect. */
+    /// The explanation given to callers whose requests may still take effect.
     String unknownOutcome() {
       return haltReason == null
           ? "the node was closed before the outcome was known"
@@ -82,25 +80,19 @@ final class NodeLifecycle {
   private final CompletableFuture<?> closed;
   private final AtomicReference<State> state = new AtomicReference<>(State.OPEN);
 
-  /** Set once, before the state becomes {@code STOPPING}. */
+  /// Set once, before the state becomes `STOPPING`.
   private final AtomicReference<@Nullable StopReason> stopReason = new AtomicReference<>();
 
-  /**
-   * The ID that the group received when its initial members formed it, or null until then. Cached
-   * because computing it needs a hash and every request reads it.
-   */
+  /// The ID that the group received when its initial members formed it, or null until then. Cached
+  /// because computing it needs a hash and every request reads it.
   private volatile @Nullable FoundingId bootstrapId;
 
-  /**
-   * The index of the membership entry that removed this replica, or 0. It is not stored on disk,
-   * because peers report the removal again after a restart.
-   */
+  /// The index of the membership entry that removed this replica, or 0. It is not stored on disk,
+  /// because peers report the removal again after a restart.
   private volatile long removedAt;
 
-  /**
-   * Creates the lifecycle. {@code stopStages} shuts down the node's components; it is called once,
-   * on the thread that stops the node.
-   */
+  /// Creates the lifecycle. `stopStages` shuts down the node's components; it is called once, on
+  /// the thread that stops the node.
   NodeLifecycle(
       NodeSetup setup,
       Mailbox mailbox,
@@ -137,7 +129,7 @@ final class NodeLifecycle {
     return bootstrapId;
   }
 
-  /** The refusal for every request if the node has stopped or was removed, otherwise null. */
+  /// The refusal for every request if the node has stopped or was removed, otherwise null.
   @Nullable Refusal refusal() {
     StopReason stop = stopReason.get();
     if (stop != null) {
@@ -154,7 +146,7 @@ final class NodeLifecycle {
         : new Refusal.NotServed("this node was removed from the group at index " + index);
   }
 
-  /** Like {@link #refusal}, but also refuses while the handshakes have not formed the group. */
+  /// Like [#refusal], but also refuses while the handshakes have not formed the group.
   @Nullable Refusal unavailable(HandshakeStage handshake) {
     Refusal refusal = refusal();
     return refusal != null || bootstrapId != null
@@ -162,17 +154,15 @@ final class NodeLifecycle {
         : notBootstrapped(handshake.bootstrapStatus());
   }
 
-  /**
-   * Returns the refusal for a request that arrived while {@link #bootstrapId} was still null, that
-   * is, before the node was ready. {@code status} may already show the bootstrap as complete,
-   * because it is published just before the Raft core starts.
-   */
+  /// Returns the refusal for a request that arrived while [#bootstrapId] was still null, that is,
+  /// before the node was ready. `status` may already show the bootstrap as complete, because it is
+  /// published just before the Raft core starts.
   static Refusal notBootstrapped(FoundingStatus status) {
     return new Refusal.NotFounded(
         status.state() == Founding.State.COMPLETE ? "the node is still starting" : status.text());
   }
 
-  /** The current role, term and leader. A stopped node is a follower without a leader. */
+  /// The current role, term and leader. A stopped node is a follower without a leader.
   LeaderView view() {
     LeaderView view = observer.view();
     return isStopping() ? new LeaderView(NodeRole.FOLLOWER, view.term(), null, null) : view;
@@ -180,11 +170,9 @@ final class NodeLifecycle {
 
   // ---- removal
 
-  /**
-   * Retires the node because the membership entry at {@code index} removed it (identity.md rule
-   * 17). It stops serving and dialling, but still answers handshakes, so that an operator who tries
-   * to add it again learns why that fails.
-   */
+  /// Retires the node because the membership entry at `index` removed it (identity.md rule 17). It
+  /// stops serving and dialling, but still answers handshakes, so that an operator who tries to add
+  /// it again learns why that fails.
   void onRemoved(long index) {
     mailbox.execute(() -> retire(index));
   }
@@ -207,10 +195,8 @@ final class NodeLifecycle {
 
   // ---- graceful close
 
-  /**
-   * Closes the node, allowing a leader up to {@code transferNanos} to transfer leadership first. A
-   * second call can only shorten that time.
-   */
+  /// Closes the node, allowing a leader up to `transferNanos` to transfer leadership first. A
+  /// second call can only shorten that time.
   CompletableFuture<@Nullable Void> close(long transferNanos) {
     if (transferNanos > 0 && (isClosingGracefully() || leadsOtherVoters())) {
       state.compareAndSet(State.OPEN, State.CLOSE_REQUESTED);
@@ -238,10 +224,8 @@ final class NodeLifecycle {
     return current == State.CLOSE_REQUESTED || current == State.TRANSFERRING;
   }
 
-  /**
-   * Arms the close deadline and returns whether a leadership transfer must now be started. Runs on
-   * the Raft stage.
-   */
+  /// Arms the close deadline and returns whether a leadership transfer must now be started. Runs on
+  /// the Raft stage.
   boolean beginGracefulClose(long deadlineNanos) {
     closeTimer.fireBy(deadlineNanos);
     boolean first = state.compareAndSet(State.CLOSE_REQUESTED, State.TRANSFERRING);
@@ -252,10 +236,8 @@ final class NodeLifecycle {
     return first;
   }
 
-  /**
-   * Stops a closing node once its leadership transfer and pending requests no longer need it. Runs
-   * on the Raft stage after each iteration.
-   */
+  /// Stops a closing node once its leadership transfer and pending requests no longer need it. Runs
+  /// on the Raft stage after each iteration.
   void checkGracefulClose(long now) {
     if (state.get() != State.TRANSFERRING || proposals.isDeferring()) {
       return;
@@ -275,7 +257,7 @@ final class NodeLifecycle {
 
   // ---- stopping
 
-  /** Stops the node immediately. It sends no further acknowledgement or vote. */
+  /// Stops the node immediately. It sends no further acknowledgement or vote.
   void halt(String reason, @Nullable Throwable cause) {
     stop(new StopReason(reason, cause, environment.nanoTime()));
   }
@@ -291,7 +273,7 @@ final class NodeLifecycle {
     }
   }
 
-  /** Whether the node has halted or is stopping its stages. Thread-safe. */
+  /// Whether the node has halted or is stopping its stages. Thread-safe.
   boolean isStopping() {
     return stopReason.get() != null;
   }
@@ -306,7 +288,7 @@ final class NodeLifecycle {
     return stop != null && CauseChain.contains(stop.cause(), OutOfMemoryError.class);
   }
 
-  /** Cancels the timers when the node stops. Runs on the Raft stage. */
+  /// Cancels the timers when the node stops. Runs on the Raft stage.
   void cancelTimers() {
     closeTimer.cancel();
     disconnectTimer.cancel();
@@ -324,7 +306,7 @@ final class NodeLifecycle {
     return logClosed;
   }
 
-  /** Describes what the close is waiting for, or returns null if the node is closed. */
+  /// Describes what the close is waiting for, or returns null if the node is closed.
   @Nullable String closeBlocker(boolean writeInProgress) {
     if (!logClosed.isDone()) {
       return writeInProgress

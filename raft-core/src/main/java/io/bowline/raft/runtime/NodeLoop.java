@@ -21,18 +21,16 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The Raft stage's event loop: drains the mailbox and steps the core. It never blocks.
- *
- * <p>Each iteration handles a bounded number of items. Peer messages and the results of other
- * stages are stepped in arrival order. Proposals and reads are collected and stepped as batches at
- * the end, after which the log and apply stages are woken and outcomes are delivered.
- *
- * <p>An exception halts the node. The loop keeps draining the mailbox after the node has stopped,
- * so that late requests are refused instead of lost.
- *
- * <p>Owned by the Raft stage, except where a method says otherwise.
- */
+/// The Raft stage's event loop: drains the mailbox and steps the core. It never blocks.
+///
+/// Each iteration handles a bounded number of items. Peer messages and the results of other stages
+/// are stepped in arrival order. Proposals and reads are collected and stepped as batches at the
+/// end, after which the log and apply stages are woken and outcomes are delivered.
+///
+/// An exception halts the node. The loop keeps draining the mailbox after the node has stopped, so
+/// that late requests are refused instead of lost.
+///
+/// Owned by the Raft stage, except where a method says otherwise.
 final class NodeLoop extends Actor {
   private static final int MAX_ITEMS_PER_ITERATION = 1024;
   private static final long MAX_BYTES_PER_ITERATION = 4 << 20;
@@ -55,13 +53,11 @@ final class NodeLoop extends Actor {
   private final Runnable runInline = this::wakeOnCallingThread;
   private final Runnable wakeInline = this::wakeInline;
 
-  /** Work that needs the Raft core, and arrived before it. It is held until the core starts. */
+  /// Work that needs the Raft core, and arrived before it. It is held until the core starts.
   private final List<Runnable> early = new ArrayList<>();
 
-  /**
-   * Drives the Raft core. Null until the initial members have agreed on the first membership
-   * (bootstrap), because the node must not vote or append before that (identity.md rule 6).
-   */
+  /// Drives the Raft core. Null until the initial members have agreed on the first membership
+  /// (bootstrap), because the node must not vote or append before that (identity.md rule 6).
   private @Nullable CoreDriver core;
 
   private long now;
@@ -98,7 +94,7 @@ final class NodeLoop extends Actor {
     this.callbacks = environment.executor(NodeEnvironment.Stage.CALLBACK);
   }
 
-  /** Starts passing inputs to the Raft core. Called once. */
+  /// Starts passing inputs to the Raft core. Called once.
   void start(CoreDriver started) {
     if (stoppedBecause == null) {
       core = started;
@@ -109,12 +105,12 @@ final class NodeLoop extends Actor {
     }
   }
 
-  /** Passes the current status to the task on this stage. Thread-safe. */
+  /// Passes the current status to the task on this stage. Thread-safe.
   void withStatus(Consumer<CoreStatus> task) {
     mailbox.execute(() -> task.accept(status()));
   }
 
-  /** Like {@link #withStatus}, but waits until the core runs. */
+  /// Like [#withStatus], but waits until the core runs.
   void withCoreStatus(Consumer<CoreStatus> task) {
     mailbox.execute(() -> {
       if (core == null) {
@@ -125,10 +121,8 @@ final class NodeLoop extends Actor {
     });
   }
 
-  /**
-   * Wakes the loop and, if it is idle and the environment allows, runs it on the calling thread.
-   * Thread-safe.
-   */
+  /// Wakes the loop and, if it is idle and the environment allows, runs it on the calling thread.
+  /// Thread-safe.
   void wakeInline() {
     if (environment.allowsInlineExecution()) {
       DeferredWakeups.run(runInline);
@@ -137,10 +131,8 @@ final class NodeLoop extends Actor {
     }
   }
 
-  /**
-   * Like {@link #wakeInline}, for a client's requests. If other client connections are busy too,
-   * the calling thread first reads those that are ready, so that their requests form one batch.
-   */
+  /// Like [#wakeInline], for a client's requests. If other client connections are busy too, the
+  /// calling thread first reads those that are ready, so that their requests form one batch.
   void wakeInlineAfterReads() {
     if (!mailbox.hasFewerRequestsThan(FULL_BATCH_REQUESTS)
         || !DeferredWakeups.tryDeferPastReads(wakeInline)) {
@@ -148,10 +140,8 @@ final class NodeLoop extends Actor {
     }
   }
 
-  /**
-   * Whether the loop waits for more calls than are queued, so that waking it would be useless. Call
-   * it after queueing: a loop that stops waiting then finds the call. Thread-safe.
-   */
+  /// Whether the loop waits for more calls than are queued, so that waking it would be useless.
+  /// Call it after queueing: a loop that stops waiting then finds the call. Thread-safe.
   boolean awaitsMoreCalls() {
     return mailbox.hasFewerRequestsThan(linger.missingCalls());
   }
@@ -160,12 +150,12 @@ final class NodeLoop extends Actor {
     return core == null ? statusBeforeBootstrap : core.status();
   }
 
-  /** The timestamp that this leader would give an entry then, or 0 if it does not lead. */
+  /// The timestamp that this leader would give an entry then, or 0 if it does not lead.
   long replicatedTimeAt(long nowNanos) {
     return core == null ? 0 : core.replicatedTimeAt(nowNanos);
   }
 
-  /** See {@link ProposalTracker#setAwaitingDate}. */
+  /// See [ProposalTracker#setAwaitingDate].
   void setAwaitingDate(boolean awaits) {
     proposals.setAwaitingDate(awaits);
   }
@@ -219,10 +209,8 @@ final class NodeLoop extends Actor {
     publishMetrics.run();
   }
 
-  /**
-   * Handles one mailbox item and returns its payload size in bytes. Proposals and reads are only
-   * collected here, and are submitted together at the end of the iteration.
-   */
+  /// Handles one mailbox item and returns its payload size in bytes. Proposals and reads are only
+  /// collected here, and are submitted together at the end of the iteration.
   private long dispatch(Mailbox.Item item) {
     switch (item) {
       case Mailbox.Proposals batch -> {
@@ -346,25 +334,21 @@ final class NodeLoop extends Actor {
     step(input, CoreInputPayload.NOTHING);
   }
 
-  /**
-   * Passes one input to the Raft core. Returns the reason if the proposals in the payload were
-   * refused, otherwise null.
-   */
+  /// Passes one input to the Raft core. Returns the reason if the proposals in the payload were
+  /// refused, otherwise null.
   private @Nullable Refusal step(Input input, CoreInputPayload payload) {
     return core == null || stoppedBecause != null ? notRunning() : core.step(input, payload, now);
   }
 
-  /** The refusal for requests before the core starts or after it stops; null while it runs. */
+  /// The refusal for requests before the core starts or after it stops; null while it runs.
   private @Nullable Refusal notRunning() {
     return stoppedBecause == null && core == null ? new Refusal.NotLeader() : stoppedBecause;
   }
 
   // ---- timers
 
-  /**
-   * Notifies the Raft core that the timer it requested has fired, so that it can check its
-   * timeouts.
-   */
+  /// Notifies the Raft core that the timer it requested has fired, so that it can check its
+  /// timeouts.
   void onCoreTimer() {
     if (core != null && stoppedBecause == null) {
       core.reportAppliedIndex(now);
@@ -372,7 +356,7 @@ final class NodeLoop extends Actor {
     step(new Input.Wake());
   }
 
-  /** Fails the requests that are past their deadline, and arms the timer for the next one. */
+  /// Fails the requests that are past their deadline, and arms the timer for the next one.
   void expireRequests() {
     long time = environment.nanoTime();
     deadlines.fireBy(Math.min(proposals.expire(time), reads.expire(time)));
@@ -380,10 +364,8 @@ final class NodeLoop extends Actor {
 
   // ---- shutdown
 
-  /**
-   * Halts the node, because a failed write leaves the log's content unknown until a restart reads
-   * it (durability.md rule D-e).
-   */
+  /// Halts the node, because a failed write leaves the log's content unknown until a restart reads
+  /// it (durability.md rule D-e).
   private void haltAfterFailedWrite(IOException cause) {
     lifecycle.halt(
         "a write to the log failed ("
@@ -404,10 +386,8 @@ final class NodeLoop extends Actor {
         cause);
   }
 
-  /**
-   * Runs the shutdown task on the Raft stage, ahead of every queued item. Call it once, from any
-   * thread.
-   */
+  /// Runs the shutdown task on the Raft stage, ahead of every queued item. Call it once, from any
+  /// thread.
   void requestShutdown(Runnable task) {
     shutdown = task;
     wake();
@@ -421,7 +401,7 @@ final class NodeLoop extends Actor {
     }
   }
 
-  /** Stops stepping the core and completes every outstanding proposal and read. */
+  /// Stops stepping the core and completes every outstanding proposal and read.
   void stop(Refusal refusal, String unknownOutcome) {
     stoppedBecause = refusal;
     if (core != null) {

@@ -10,13 +10,11 @@ import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Moves a node into and out of quiescence, the state in which an idle group stops its heartbeats
- * and timers. Meanwhile the host checks on the node's behalf that its peers are alive, and other
- * groups may use its log cache memory.
- *
- * <p>Owned by the Raft stage.
- */
+/// Moves a node into and out of quiescence, the state in which an idle group stops its heartbeats
+/// and timers. Meanwhile the host checks on the node's behalf that its peers are alive, and other
+/// groups may use its log cache memory.
+///
+/// Owned by the Raft stage.
 final class QuiescenceHandler {
   private final NodeSetup setup;
   private final TailCache tail;
@@ -27,10 +25,8 @@ final class QuiescenceHandler {
   private boolean usesCacheBudget;
   private long quiescenceCount;
 
-  /**
-   * Creates the handler. {@code raftStage} queues an input for the Raft core, and may be called
-   * from any thread.
-   */
+  /// Creates the handler. `raftStage` queues an input for the Raft core, and may be called from any
+  /// thread.
   QuiescenceHandler(
       NodeSetup setup, TailCache tail, NodeObserver observer, Consumer<Input> raftStage) {
     this.setup = setup;
@@ -51,7 +47,7 @@ final class QuiescenceHandler {
                 setup.group(), effect, setup.core(), () -> raftStage.accept(new Input.Unquiesce()));
   }
 
-  /** Marks the node as active, at startup and after each period of quiescence. */
+  /// Marks the node as active, at startup and after each period of quiescence.
   void wake() {
     unregister();
     setUsesCacheBudget(true);
@@ -82,10 +78,8 @@ final class QuiescenceHandler {
     return registration != null;
   }
 
-  /**
-   * Returns inputs that tell the Raft core when the host last heard from each peer of this idle
-   * group. The list is empty if the group is active and exchanges its own heartbeats.
-   */
+  /// Returns inputs that tell the Raft core when the host last heard from each peer of this idle
+  /// group. The list is empty if the group is active and exchanges its own heartbeats.
   List<Input.CoalescedHeartbeat> peerContacts() {
     QuiescentGroups.Registration current = registration;
     return current == null

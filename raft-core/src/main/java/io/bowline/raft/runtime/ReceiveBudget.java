@@ -2,16 +2,14 @@ package io.bowline.raft.runtime;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * Limits the bytes that all groups of a host have received from their leaders but not yet made
- * durable.
- *
- * <p>A group that already has a backlog may fill only half of the budget. The other half is left
- * for groups whose disks keep up. A group that is the only user of the budget is bound by its own
- * limit alone.
- *
- * <p>Thread-safe.
- */
+/// Limits the bytes that all groups of a host have received from their leaders but not yet made
+/// durable.
+///
+/// A group that already has a backlog may fill only half of the budget. The other half is left for
+/// groups whose disks keep up. A group that is the only user of the budget is bound by its own
+/// limit alone.
+///
+/// Thread-safe.
 public final class ReceiveBudget {
   private final long maxBytes;
   private final AtomicLong usedBytes = new AtomicLong();
@@ -20,7 +18,7 @@ public final class ReceiveBudget {
     this.maxBytes = maxBytes;
   }
 
-  /** Reserves {@code bytes} for a group that already holds {@code heldBytes}, if they fit. */
+  /// Reserves `bytes` for a group that already holds `heldBytes`, if they fit.
   boolean tryReserve(long bytes, long heldBytes) {
     long limit = heldBytes == 0 ? maxBytes : maxBytes / 2;
     while (true) {
@@ -35,7 +33,7 @@ public final class ReceiveBudget {
     }
   }
 
-  /** Returns the bytes that groups with a backlog can still reserve; negative if overdrawn. */
+  /// Returns the bytes that groups with a backlog can still reserve; negative if overdrawn.
   long freeBytes() {
     return maxBytes / 2 - usedBytes.get();
   }

@@ -10,14 +10,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Limits how long a caller waits for a snapshot. Only the wait ends; the snapshot continues.
- *
- * <p>No fixed default suits every size of state. Without an explicit timeout, the call therefore
- * waits as long as the node writes or restores some snapshot bytes in every minute.
- *
- * <p>Thread-safe.
- */
+/// Limits how long a caller waits for a snapshot. Only the wait ends; the snapshot continues.
+///
+/// No fixed default suits every size of state. Without an explicit timeout, the call therefore
+/// waits as long as the node writes or restores some snapshot bytes in every minute.
+///
+/// Thread-safe.
 final class SnapshotCall {
   private static final Duration STALL_TIMEOUT = Duration.ofMinutes(1);
   private static final long MAX_TIMEOUT_NANOS = TimeUnit.DAYS.toNanos(365);
@@ -47,7 +45,7 @@ final class SnapshotCall {
     this.receiver = receiver;
   }
 
-  /** Starts the wait, and returns the receiver for the snapshot's outcome. */
+  /// Starts the wait, and returns the receiver for the snapshot's outcome.
   Consumer<SnapshotOutcome> start() {
     scheduleTimeout();
     return this::complete;

@@ -12,12 +12,10 @@ import io.bowline.raft.runtime.request.AdminRequests;
 import io.bowline.raft.runtime.request.MembershipPublisher;
 import java.util.Objects;
 
-/**
- * Handles the effects that announce a change of role, membership or health, or the result of an
- * admin request. {@link EffectRunner} handles the effects on the write and read paths.
- *
- * <p>Runs on the Raft stage and has no state of its own.
- */
+/// Handles the effects that announce a change of role, membership or health, or the result of an
+/// admin request. [EffectRunner] handles the effects on the write and read paths.
+///
+/// Runs on the Raft stage and has no state of its own.
 record StateChangeHandler(
     Incarnation incarnation,
     PeerAddresses peers,
@@ -76,11 +74,9 @@ record StateChangeHandler(
     }
   }
 
-  /**
-   * Passes the newest committed membership to the peer handshakes and to connected clients, and
-   * retires this node if it was removed. Runs on the Raft stage, or during startup on the thread
-   * that creates the core.
-   */
+  /// Passes the newest committed membership to the peer handshakes and to connected clients, and
+  /// retires this node if it was removed. Runs on the Raft stage, or during startup on the thread
+  /// that creates the core.
   void onMembershipCommitted(long index, Membership membership) {
     handshake.onMembershipCommitted(membership);
     health.onMembershipCommitted(new Peer(peers.self(), incarnation), membership);

@@ -18,11 +18,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One call for a hash of the state, whose result goes to the comparator. An operator's call submits
- * the request to the {@link StateHasher}, proposes the no-op on a leader, and limits the wait for
- * that no-op. Thread-safe.
- */
+/// One call for a hash of the state, whose result goes to the comparator. An operator's call
+/// submits the request to the [StateHasher], proposes the no-op on a leader, and limits the wait
+/// for that no-op. Thread-safe.
 public final class StateHashCall {
   private final NodeRuntime runtime;
   private final LongConsumer progress;
@@ -34,7 +32,7 @@ public final class StateHashCall {
     this.progress = progress;
   }
 
-  /** Starts a call. Its future completes on the callback executor, and may be cancelled. */
+  /// Starts a call. Its future completes on the callback executor, and may be cancelled.
   public static CompletableFuture<Outcome<StateHash>> start(
       NodeRuntime runtime, long afterIndex, long timeoutNanos, LongConsumer progress) {
     StateHashCall call = new StateHashCall(runtime, progress);
@@ -51,7 +49,7 @@ public final class StateHashCall {
     return result;
   }
 
-  /** Makes a node that has not started yet hash its state every day, and after disputed replies. */
+  /// Makes a node that has not started yet hash its state every day, and after disputed replies.
   public static void enableAutomatic(NodeRuntime runtime, StateScanQueue hostScans) {
     runtime
         .stateHasher()
@@ -72,7 +70,7 @@ public final class StateHashCall {
         });
   }
 
-  /** Nobody waits for the outcome, so only the comparator and the node's status receive it. */
+  /// Nobody waits for the outcome, so only the comparator and the node's status receive it.
   private StateHasher.Request automaticRequest() {
     var _ = outcome.thenAccept(this::report);
     var _ = outcome.thenAccept(this::trackFailure);
@@ -97,7 +95,7 @@ public final class StateHashCall {
     return proposeNoOp();
   }
 
-  /** Does nothing on a follower. */
+  /// Does nothing on a follower.
   private @Nullable Refusal proposeNoOp() {
     NodeSetup setup = runtime.setup();
     long deadline = setup.environment().nanoTime() + setup.config().callTimeoutNanos();
@@ -106,7 +104,7 @@ public final class StateHashCall {
         : null;
   }
 
-  /** The hasher refuses an accepted request as invalid only if the state cannot be read. */
+  /// The hasher refuses an accepted request as invalid only if the state cannot be read.
   private void trackFailure(Outcome<StateHash> done) {
     switch (done) {
       case Outcome.Committed<StateHash> _ -> runtime.guard().failures().clear(Work.COMPARISON);
@@ -150,7 +148,7 @@ public final class StateHashCall {
     }
   }
 
-  /** The entry at which all replicas capture their states. */
+  /// The entry at which all replicas capture their states.
   private final class NoOp extends Proposal {
     NoOp(long deadlineNanos) {
       super(EntryType.NO_OP, null, Payload.EMPTY, deadlineNanos, null);
@@ -166,7 +164,7 @@ public final class StateHashCall {
       }
     }
 
-    /** The entry may still commit, and so will the no-op of a new leader. */
+    /// The entry may still commit, and so will the no-op of a new leader.
     @Override
     protected void unknown(String reason) {}
   }

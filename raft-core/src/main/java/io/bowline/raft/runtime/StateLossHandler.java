@@ -11,16 +11,14 @@ import io.bowline.raft.storage.RaftStorage;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reacts when the local snapshots and log no longer suffice to rebuild the state machine. Only a
- * peer can supply the missing state, so the node waits for a snapshot, or halts if it is the only
- * voter (durability.md rule P6).
- *
- * <p>Called by the apply stage; decides on the Raft stage.
- *
- * @param compactedAtStart the index just before the first log entry at startup
- * @param committedAtStart the log prefix that a snapshot or a database covered at startup, if any
- */
+/// Reacts when the local snapshots and log no longer suffice to rebuild the state machine. Only a
+/// peer can supply the missing state, so the node waits for a snapshot, or halts if it is the only
+/// voter (durability.md rule P6).
+///
+/// Called by the apply stage; decides on the Raft stage.
+///
+/// @param compactedAtStart the index just before the first log entry at startup
+/// @param committedAtStart the log prefix that a snapshot or a database covered at startup, if any
 record StateLossHandler(
     Incarnation self,
     long compactedAtStart,
@@ -32,12 +30,10 @@ record StateLossHandler(
     NodeObserver observer,
     HaltHandler haltHandler) {
 
-  /**
-   * Called with true when the state is lost, and with false once it is restored.
-   *
-   * @param isDamaged whether the cause is a damaged database, which has been reported already
-   * @param atLeast the index that the leader's snapshot must reach, or 0
-   */
+  /// Called with true when the state is lost, and with false once it is restored.
+  ///
+  /// @param isDamaged whether the cause is a damaged database, which has been reported already
+  /// @param atLeast the index that the leader's snapshot must reach, or 0
   void onStateLost(boolean lost, boolean isDamaged, long atLeast) {
     mailbox.post(new Input.StateLost(lost, atLeast));
     if (lost) {
@@ -68,10 +64,8 @@ record StateLossHandler(
     }
   }
 
-  /**
-   * Whether this replica is the only voter in its latest membership. That membership need not be
-   * known as committed: a node without state never leads, so it would never learn that.
-   */
+  /// Whether this replica is the only voter in its latest membership. That membership need not be
+  /// known as committed: a node without state never leads, so it would never learn that.
   private boolean isSoleVoter(CoreStatus status) {
     // The lost entries may have added voters, unless a later membership is known or this node has
     // never met a peer.

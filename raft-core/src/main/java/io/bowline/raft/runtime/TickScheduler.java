@@ -19,38 +19,34 @@ import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Proposes the state machine's tick when its earliest timer is due (protocol.md rule 41).
- *
- * <ol>
- *   <li>After each batch, the leader's apply stage asks the state machine for its next deadline,
- *       and passes it to the Raft stage if it has changed.
- *   <li>The Raft stage waits until the leader's replicated clock reaches the deadline. It uses its
- *       own timer, because the core's timer stops while the group is quiescent.
- *   <li>A thread of the apply pool proposes the tick, because the codec is user code and the
- *       callback executor may be busy. Only one tick is in flight at a time.
- * </ol>
- *
- * <p>Nothing here affects safety, because the state machine compares the times itself.
- *
- * <p>Owned by the Raft stage, except for {@link #onBatchApplied} and its two fields.
- */
+/// Proposes the state machine's tick when its earliest timer is due (protocol.md rule 41).
+///
+/// 1. After each batch, the leader's apply stage asks the state machine for its next deadline, and
+///    passes it to the Raft stage if it has changed.
+/// 2. The Raft stage waits until the leader's replicated clock reaches the deadline. It uses its
+///    own timer, because the core's timer stops while the group is quiescent.
+/// 3. A thread of the apply pool proposes the tick, because the codec is user code and the callback
+///    executor may be busy. Only one tick is in flight at a time.
+///
+/// Nothing here affects safety, because the state machine compares the times itself.
+///
+/// Owned by the Raft stage, except for [#onBatchApplied] and its two fields.
 final class TickScheduler implements LeaderServices.Service {
   private static final long MILLI = 1_000_000L;
   private static final long MIN_TICK_INTERVAL_NANOS = 10 * MILLI;
   private static final long RETRY_NANOS = 100 * MILLI;
   private static final long STUCK_INTERVAL_NANOS = 1_000 * MILLI;
 
-  /** After this many ticks for one deadline, a faulty apply is likelier than a burst of timers. */
+  /// After this many ticks for one deadline, a faulty apply is likelier than a burst of timers.
   private static final int MAX_FAST_TICKS_PER_DEADLINE = 10_000;
 
-  /** Bounds the idle time that is not in the log, which a restart of all members would lose. */
+  /// Bounds the idle time that is not in the log, which a restart of all members would lose.
   private static final long RECORD_TIME_INTERVAL_NANOS = 60_000 * MILLI;
 
-  /** The deadline of a state machine without timers. */
+  /// The deadline of a state machine without timers.
   private static final long NONE = -1;
 
-  /** A deadline that is pending but never reached, because replicated time ends before it. */
+  /// A deadline that is pending but never reached, because replicated time ends before it.
   private static final long UNREACHABLE = EntryId.MAX_NUMBER + 1;
 
   private static final String NEXT_DEADLINE = "nextDeadline";
@@ -69,13 +65,13 @@ final class TickScheduler implements LeaderServices.Service {
   private long reportedTerm;
   private long reportedDeadline;
 
-  /** The term in which the state machine named {@link #deadline}. */
+  /// The term in which the state machine named [#deadline].
   private long term;
 
-  /** The earliest deadline in replicated time, or {@link #NONE}. */
+  /// The earliest deadline in replicated time, or [#NONE].
   private long deadline = NONE;
 
-  /** The number of ticks that committed without changing {@link #deadline}. */
+  /// The number of ticks that committed without changing [#deadline].
   private int ineffectiveTicks;
 
   private boolean tickInFlight;
@@ -84,11 +80,9 @@ final class TickScheduler implements LeaderServices.Service {
   private long nextTickAt;
   private long recordTimeAt;
 
-  /**
-   * Creates the scheduler.
-   *
-   * @param proposeTick proposes the tick in the given term
-   */
+  /// Creates the scheduler.
+  ///
+  /// @param proposeTick proposes the tick in the given term
   TickScheduler(
       GuardedEnvironment environment,
       Mailbox mailbox,
@@ -161,7 +155,7 @@ final class TickScheduler implements LeaderServices.Service {
     failures.clear(Work.TICK, NEXT_DEADLINE);
   }
 
-  /** Does whatever is due, and arms the timer for the next step. */
+  /// Does whatever is due, and arms the timer for the next step.
   private void advance() {
     if (deadline == NONE || !leads.test(term)) {
       stop();
@@ -206,7 +200,7 @@ final class TickScheduler implements LeaderServices.Service {
             (result, failure) -> mailbox.execute(() -> onTickEnded(tickDeadline, result, failure)));
   }
 
-  /** A committed tick's effect is already known, because outcomes follow their batch's report. */
+  /// A committed tick's effect is already known, because outcomes follow their batch's report.
   private void onTickEnded(
       long tickDeadline, @Nullable Outcome<?> outcome, @Nullable Throwable failure) {
     tickInFlight = false;

@@ -6,7 +6,7 @@ import io.bowline.raft.model.GroupId;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Tests how failed opens are described. */
+/// Tests how failed opens are described.
 class OpenAttemptsTest {
   private static final GroupId GROUP = GroupId.of("orders");
 

@@ -11,9 +11,7 @@ import org.junit.jupiter.api.Test;
 class ReplicaRequestGuardTest {
   private static final GroupId GROUP = GroupId.of("g");
 
-  /**
-   * The fake clock. It starts close to overflow, because a monotonic clock may start at any value.
-   */
+  /// The fake clock. It starts close to overflow, because a monotonic clock may start at any value.
   private long now = Long.MAX_VALUE - 5;
 
   private final ReplicaRequestGuard guard = new ReplicaRequestGuard(() -> now, 1);

@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a request leaves no retry timer behind, however it ends. */
+/// Tests that a request leaves no retry timer behind, however it ends.
 class ReplicaRequestSenderTest {
   private static final NodeId PEER = NodeId.of("n2");
 

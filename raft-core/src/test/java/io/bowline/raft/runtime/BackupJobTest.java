@@ -16,11 +16,11 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tests the timeouts of a backup in virtual time. */
+/// Tests the timeouts of a backup in virtual time.
 class BackupJobTest {
   private final ManualEnvironment environment = new ManualEnvironment();
 
-  /** Takes a backup of at least three writes, each of which lasts the given time. */
+  /// Takes a backup of at least three writes, each of which lasts the given time.
   private BackupOutcome backup(OptionalLong timeoutNanos, long secondsPerWrite)
       throws StorageException {
     ManuallySteppedNode node = ManuallySteppedNode.startLeader(environment);

@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests when a leader waits for more callers. A paused log stage sets the length of a round. */
+/// Tests when a leader waits for more callers. A paused log stage sets the length of a round.
 class BatchLingerTest {
   private static final int CALLERS = 64;
   private static final long FAST_ROUND = MILLI / 10;

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests when a network thread that reads clients' requests runs the node's loop. */
+/// Tests when a network thread that reads clients' requests runs the node's loop.
 class BusyConnectionsTest {
   private final ManualEnvironment environment = new ManualEnvironment();
   private final Queue<Runnable> afterReads = new ArrayDeque<>();

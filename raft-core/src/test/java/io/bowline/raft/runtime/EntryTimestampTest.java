@@ -7,7 +7,7 @@ import io.bowline.raft.runtime.exec.ManualEnvironment;
 import org.junit.jupiter.api.Test;
 
 class EntryTimestampTest {
-  /** With an earlier timestamp, a lock would expire before its holder's own clock says so. */
+  /// With an earlier timestamp, a lock would expire before its holder's own clock says so.
   @Test
   void proposalThatArrivesDuringAPauseIsNotStampedBeforeItsArrival() throws Exception {
     ManualEnvironment environment = new ManualEnvironment();

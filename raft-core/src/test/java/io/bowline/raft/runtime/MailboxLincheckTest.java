@@ -17,7 +17,7 @@ import org.jetbrains.lincheck.Lincheck;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Explores thread interleavings of the mailbox and its consumer, which the simulator cannot. */
+/// Explores thread interleavings of the mailbox and its consumer, which the simulator cannot.
 @Tag("long")
 class MailboxLincheckTest {
   private static final int INTERLEAVINGS = 500;
@@ -31,7 +31,7 @@ class MailboxLincheckTest {
               NodeId.of("n1"), 1, 1, EntryId.ZERO, TailCacheTest.batch(1, 1, 1), 0),
           new Incarnation(1, 1));
 
-  /** Drains a mailbox as the Raft stage does, on whichever thread wakes it. */
+  /// Drains a mailbox as the Raft stage does, on whichever thread wakes it.
   private final class Loop extends Actor {
     final Mailbox mailbox;
     final AtomicInteger accepted = new AtomicInteger();

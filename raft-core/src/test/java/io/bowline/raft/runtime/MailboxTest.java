@@ -105,10 +105,8 @@ class MailboxTest {
     protected void unknown(String reason) {}
   }
 
-  /**
-   * A batch larger than the mailbox limit could never be submitted unless an empty mailbox accepted
-   * it.
-   */
+  /// A batch larger than the mailbox limit could never be submitted unless an empty mailbox
+  /// accepted it.
   @Test
   void emptyMailboxAcceptsOversizedBatch() {
     RuntimeConfig config = AdmissionControlTest.config(2);

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Tests a node's events, metrics and shutdown by running its stages manually. */
+/// Tests a node's events, metrics and shutdown by running its stages manually.
 class NodeRuntimeTest {
   private final ManualEnvironment environment = new ManualEnvironment();
   private final ManuallySteppedNode node = ManuallySteppedNode.startLeader(environment);
@@ -324,10 +324,8 @@ class NodeRuntimeTest {
     assertThat(waiting.environment.timers()).isZero();
   }
 
-  /**
-   * A starting node accepts requests slightly before its Raft core runs. A read that arrives in
-   * that gap must be refused and must not keep counting against the request limits.
-   */
+  /// A starting node accepts requests slightly before its Raft core runs. A read that arrives in
+  /// that gap must be refused and must not keep counting against the request limits.
   @Test
   void readBeforeCoreStartsIsRefusedAndFreesItsReservedCapacity() throws StorageException {
     ManuallySteppedNode fresh = new ManuallySteppedNode(new ManualEnvironment());

@@ -15,7 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests a restore that fails before the Raft stage has started the core. */
+/// Tests a restore that fails before the Raft stage has started the core.
 class StateLossAtStartupTest {
   private final ManualEnvironment environment = new ManualEnvironment();
 

@@ -10,14 +10,12 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
-/**
- * Unpacks archives of data directories that earlier releases wrote, so that tests can check that
- * the current code still reads them.
- */
+/// Unpacks archives of data directories that earlier releases wrote, so that tests can check that
+/// the current code still reads them.
 public final class GoldenDataArchives {
   private GoldenDataArchives() {}
 
-  /** Extracts the archive of a release into {@code target}. */
+  /// Extracts the archive of a release into `target`.
   public static void extract(String release, Path target) throws IOException {
     Path archive = Path.of("src/test/resources/golden/releases", release + ".zip");
     try (ZipInputStream zip = new ZipInputStream(Files.newInputStream(archive))) {
@@ -31,7 +29,7 @@ public final class GoldenDataArchives {
     }
   }
 
-  /** Returns the contents of all files below {@code root}, for a later comparison. */
+  /// Returns the contents of all files below `root`, for a later comparison.
   public static Map<Path, ByteBuffer> contents(Path root) throws IOException {
     Map<Path, ByteBuffer> contents = new TreeMap<>();
     try (Stream<Path> files = Files.walk(root)) {

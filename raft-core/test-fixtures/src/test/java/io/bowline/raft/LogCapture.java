@@ -11,7 +11,7 @@ import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.LoggerFactory;
 
-/** Captures the library's log messages, formatted as {@code %level %msg}, until it is closed. */
+/// Captures the library's log messages, formatted as `%level %msg`, until it is closed.
 public final class LogCapture implements AutoCloseable {
   private final Logger logger = (Logger) LoggerFactory.getLogger("io.bowline");
   private final ListAppender<ILoggingEvent> appender = new ListAppender<>();
@@ -23,7 +23,7 @@ public final class LogCapture implements AutoCloseable {
     logger.addAppender(appender);
   }
 
-  /** Returns the captured lines that contain the text. */
+  /// Returns the captured lines that contain the text.
   public List<String> lines(String text) {
     return events.stream()
         .map(event -> event.getLevel() + " " + event.getFormattedMessage())
@@ -31,7 +31,7 @@ public final class LogCapture implements AutoCloseable {
         .toList();
   }
 
-  /** Returns the messages of the captured exceptions. */
+  /// Returns the messages of the captured exceptions.
   List<String> exceptionMessages() {
     return events.stream()
         .map(ILoggingEvent::getThrowableProxy)
@@ -40,7 +40,7 @@ public final class LogCapture implements AutoCloseable {
         .toList();
   }
 
-  /** Returns whether a captured stack has a method whose name contains the text. */
+  /// Returns whether a captured stack has a method whose name contains the text.
   public boolean hasStackThrough(String method) {
     return events.stream()
         .map(ILoggingEvent::getThrowableProxy)
@@ -49,7 +49,7 @@ public final class LogCapture implements AutoCloseable {
         .anyMatch(frame -> frame.getStackTraceElement().getMethodName().contains(method));
   }
 
-  /** Waits for a line that contains the text, and returns the first one. */
+  /// Waits for a line that contains the text, and returns the first one.
   String awaitLine(String text) {
     return await().until(() -> lines(text), found -> !found.isEmpty()).getFirst();
   }

@@ -25,7 +25,7 @@ import net.jqwik.api.lifecycle.PropertyExecutionResult;
 import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 
-/** Checks the README's report against that of a property which, as there, has no annotation. */
+/// Checks the README's report against that of a property which, as there, has no annotation.
 class ReadmeReportTest {
   private static final RocksService STORES_ONE =
       RocksService.of(Visits.COUNTS)
@@ -47,7 +47,7 @@ class ReadmeReportTest {
     return RaftArbitraries.seeds();
   }
 
-  /** The report is complete only after the property's hooks have run. */
+  /// The report is complete only after the property's hooks have run.
   @AfterContainer
   static void checkTheReport() throws IOException {
     Throwable report = KeepsTheFailure.FAILURE.get();

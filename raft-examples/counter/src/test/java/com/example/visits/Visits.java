@@ -7,7 +7,7 @@ import io.bowline.raft.rocksdb.KeyCodec;
 import io.bowline.raft.rocksdb.RocksService;
 import io.bowline.raft.rocksdb.Table;
 
-/** Counts visits. A request is a guest's name, and the reply is that guest's count. */
+/// Counts visits. A request is a guest's name, and the reply is that guest's count.
 final class Visits {
   static final CommandType<String, Long> VISIT =
       CommandType.of("visit", Codec.utf8(), Codec.int64());

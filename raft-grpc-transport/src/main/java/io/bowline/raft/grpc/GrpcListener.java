@@ -40,20 +40,16 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The gRPC server of a host, which serves peers, clients, operators and health checks on one port.
- * It uses Netty directly because the {@code io.grpc} API cannot bind to a specific address.
- */
+/// The gRPC server of a host, which serves peers, clients, operators and health checks on one port.
+/// It uses Netty directly because the `io.grpc` API cannot bind to a specific address.
 final class GrpcListener {
   private static final long CLOSE_SECONDS = 5;
 
-  /** A connection that has no streams for this long is closed. */
+  /// A connection that has no streams for this long is closed.
   private static final long IDLE_SECONDS = 60;
 
-  /**
-   * Length of the kernel's accept queue. It is kept short so that, during a connection flood, a
-   * legitimate caller reaches the front of the queue before it times out.
-   */
+  /// Length of the kernel's accept queue. It is kept short so that, during a connection flood, a
+  /// legitimate caller reaches the front of the queue before it times out.
   private static final int BACKLOG = 1_024;
 
   private final Server server;
@@ -64,9 +60,7 @@ final class GrpcListener {
     this.health = health;
   }
 
-  /**
-   * Starts the server. Throws a {@link BindException} that includes the remedy if binding fails.
-   */
+  /// Starts the server. Throws a [BindException] that includes the remedy if binding fails.
   static GrpcListener open(HostPort listen, TransportContext context, AdminService admin)
       throws IOException {
     context.accessControl.checkLocalIdentity(context.local);
@@ -109,7 +103,7 @@ final class GrpcListener {
     return new GrpcListener(server, health);
   }
 
-  /** Asks the host before each health call whether it needs a restart. */
+  /// Asks the host before each health call whether it needs a restart.
   private record LivenessUpdater(HealthStatusManager health, TransportHandler host)
       implements ServerInterceptor {
     @Override
@@ -170,12 +164,12 @@ final class GrpcListener {
     return service.build();
   }
 
-  /** Reports the whole process as NOT_SERVING, because shutdown has begun. */
+  /// Reports the whole process as NOT_SERVING, because shutdown has begun.
   void markShuttingDown() {
     health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, ServingStatus.NOT_SERVING);
   }
 
-  /** Returns whether the server listens only on loopback addresses. */
+  /// Returns whether the server listens only on loopback addresses.
   boolean isLoopback() {
     return server.getListenSockets().stream()
         .allMatch(socket ->
@@ -186,7 +180,7 @@ final class GrpcListener {
     return server.getPort();
   }
 
-  /** Sets a group's status in the health service. {@code null} removes the group. */
+  /// Sets a group's status in the health service. `null` removes the group.
   void setHealth(GroupId group, @Nullable Boolean serving) {
     if (serving == null) {
       health.clearStatus(group.value());

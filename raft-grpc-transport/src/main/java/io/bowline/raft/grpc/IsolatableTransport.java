@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/** Silently drops the messages to the peers that a {@link LocalCluster} has cut off. */
+/// Silently drops the messages to the peers that a [LocalCluster] has cut off.
 record IsolatableTransport(GrpcTransport real, Predicate<NodeId> isCutOff)
     implements Transport, ClientTransportProvider {
   @Override

@@ -31,54 +31,47 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One group on real nodes in this JVM, for integration tests. The nodes use plaintext gRPC on
- * loopback ports, and a temporary directory that {@link #close} deletes.
- *
- * <pre>{@code
- * try (var nodes = LocalCluster.start(3, member -> member.group(Visits.SERVICE))) {
- *   nodes.client().submitAndWait(Visits.VISIT, "ada");
- *   nodes.isolate(nodes.leader());
- *   nodes.client().submitAndWait(Visits.VISIT, "ada"); // Commits under the next leader.
- * }
- * }</pre>
- *
- * <p>{@code Visits} is the example of {@code RocksService}. A state machine with plain commands
- * also needs its codecs, as in {@code member.group(machine).commands(codec).replies(codec)}.
- *
- * <p>A stopped node loses no writes. To test crashes and disk faults, use the simulator in {@code
- * raft-testkit}.
- *
- * <p>The methods block, and may be called from any thread. A method that waits throws {@link
- * IllegalStateException} after one minute, or if its thread is interrupted.
- *
- * @param <C> the command and query type
- * @param <R> the reply type
- */
+/// One group on real nodes in this JVM, for integration tests. The nodes use plaintext gRPC on
+/// loopback ports, and a temporary directory that [#close] deletes.
+///
+/// ```java
+/// try (var nodes = LocalCluster.start(3, member -> member.group(Visits.SERVICE))) {
+///   nodes.client().submitAndWait(Visits.VISIT, "ada");
+///   nodes.isolate(nodes.leader());
+///   nodes.client().submitAndWait(Visits.VISIT, "ada"); // Commits under the next leader.
+/// }
+/// ```
+///
+/// `Visits` is the example of `RocksService`. A state machine with plain commands also needs its
+/// codecs, as in `member.group(machine).commands(codec).replies(codec)`.
+///
+/// A stopped node loses no writes. To test crashes and disk faults, use the simulator in
+/// `raft-testkit`.
+///
+/// The methods block, and may be called from any thread. A method that waits throws
+/// [IllegalStateException] after one minute, or if its thread is interrupted.
+///
+/// @param <C> the command and query type
+/// @param <R> the reply type
 public final class LocalCluster<C, R> implements AutoCloseable {
   private static final GroupId GROUP = GroupId.of("local");
   private static final Duration MAX_WAIT = Duration.ofMinutes(1);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
   private static final int MAX_SIZE = 9;
 
-  /**
-   * Configures the replica of a node, at each of its starts.
-   *
-   * @param <C> the command and query type
-   * @param <R> the reply type
-   */
+  /// Configures the replica of a node, at each of its starts.
+  ///
+  /// @param <C> the command and query type
+  /// @param <R> the reply type
   @FunctionalInterface
   public interface Service<C, R> {
-    /**
-     * Returns the builder from {@link Node#group}, with its codecs but with no directory or
-     * storage.
-     *
-     * @throws Exception to fail the start
-     */
+    /// Returns the builder from [Node#group], with its codecs but with no directory or storage.
+    ///
+    /// @throws Exception to fail the start
     GroupBuilder<C, R> describe(Node node) throws Exception;
   }
 
-  /** A node that is starting. */
+  /// A node that is starting.
   public static final class Node {
     private final RaftHost host;
     private final Path home;
@@ -89,28 +82,26 @@ public final class LocalCluster<C, R> implements AutoCloseable {
       this.home = home;
     }
 
-    /** Returns the node's ID: {@code n1}, {@code n2} and so on. */
+    /// Returns the node's ID: `n1`, `n2` and so on.
     public NodeId id() {
       return host.node();
     }
 
-    /** Returns an existing directory for the service's own files, which survives restarts. */
+    /// Returns an existing directory for the service's own files, which survives restarts.
     public Path directory() {
       return home.resolve("state");
     }
 
-    /**
-     * Begins to configure the replica.
-     *
-     * @param machine a new state machine. If it is {@link AutoCloseable}, the cluster closes it
-     *     after the node has stopped
-     */
+    /// Begins to configure the replica.
+    ///
+    /// @param machine a new state machine. If it is [AutoCloseable], the cluster closes it after
+    ///   the node has stopped
     public <C, R> GroupBuilder<C, R> group(StateMachine<C, R> machine) {
       state = machine instanceof AutoCloseable closeable ? closeable : null;
       return host.group(GROUP, machine);
     }
 
-    /** Begins to configure the replica of a service that opens its own files. */
+    /// Begins to configure the replica of a service that opens its own files.
     public <C, R> GroupBuilder<C, R> group(StateMachineFactory<C, R> service) {
       return host.group(GROUP, service);
     }
@@ -149,12 +140,10 @@ public final class LocalCluster<C, R> implements AutoCloseable {
     this.root = root;
   }
 
-  /**
-   * Starts a new group at the newest feature level, and waits until it has a leader.
-   *
-   * @param size the number of voters, from 1 to 9
-   * @throws IllegalStateException if a node cannot start; the cause says why
-   */
+  /// Starts a new group at the newest feature level, and waits until it has a leader.
+  ///
+  /// @param size the number of voters, from 1 to 9
+  /// @throws IllegalStateException if a node cannot start; the cause says why
   public static <C, R> LocalCluster<C, R> start(int size, Service<C, R> service) {
     Objects.requireNonNull(service, "service");
     if (size < 1 || size > MAX_SIZE) {
@@ -218,7 +207,7 @@ public final class LocalCluster<C, R> implements AutoCloseable {
     }
   }
 
-  /** Opens the node's replica, and bootstraps it if {@code initial} is given. */
+  /// Opens the node's replica, and bootstraps it if `initial` is given.
   private void open(Node node, @Nullable Membership initial) {
     try {
       Files.createDirectories(node.directory());
@@ -230,21 +219,19 @@ public final class LocalCluster<C, R> implements AutoCloseable {
     }
   }
 
-  /** Returns the cluster's client, whose calls time out after one minute. Do not close it. */
+  /// Returns the cluster's client, whose calls time out after one minute. Do not close it.
   public RaftClient<C, R> client() {
     return Objects.requireNonNull(client);
   }
 
-  /** Returns the IDs of all nodes, including stopped ones. */
+  /// Returns the IDs of all nodes, including stopped ones.
   public List<NodeId> nodes() {
     return List.copyOf(addresses.keySet());
   }
 
-  /**
-   * Returns a node's {@code host:port}, which stays the same across restarts.
-   *
-   * @throws IllegalArgumentException if the cluster has no such node
-   */
+  /// Returns a node's `host:port`, which stays the same across restarts.
+  ///
+  /// @throws IllegalArgumentException if the cluster has no such node
   public String address(NodeId id) {
     String address = addresses.get(id);
     if (address == null) {
@@ -253,11 +240,9 @@ public final class LocalCluster<C, R> implements AutoCloseable {
     return address;
   }
 
-  /**
-   * Returns a running node's replica. A restart replaces it.
-   *
-   * @throws IllegalStateException if the node is stopped
-   */
+  /// Returns a running node's replica. A restart replaces it.
+  ///
+  /// @throws IllegalStateException if the node is stopped
   public RaftNode<C, R> node(NodeId id) {
     address(id);
     RaftNode<C, R> replica = replicas.get(id);
@@ -267,11 +252,9 @@ public final class LocalCluster<C, R> implements AutoCloseable {
     return replica;
   }
 
-  /**
-   * Waits until a majority of the nodes follow one leader, and returns it. Isolated nodes do not
-   * count, so after {@code isolate(leader())} it returns another node. Until its first commit, a
-   * new leader refuses direct reads with {@code NotLeader}; a client retries them.
-   */
+  /// Waits until a majority of the nodes follow one leader, and returns it. Isolated nodes do not
+  /// count, so after `isolate(leader())` it returns another node. Until its first commit, a new
+  /// leader refuses direct reads with `NotLeader`; a client retries them.
   public NodeId leader() {
     long deadline = System.nanoTime() + MAX_WAIT.toNanos();
     NodeId leader;
@@ -294,7 +277,7 @@ public final class LocalCluster<C, R> implements AutoCloseable {
     return null;
   }
 
-  /** Stops a node, if it is running. A leader first transfers its leadership. */
+  /// Stops a node, if it is running. A leader first transfers its leadership.
   public synchronized void stop(NodeId id) {
     address(id);
     replicas.remove(id);
@@ -304,11 +287,9 @@ public final class LocalCluster<C, R> implements AutoCloseable {
     }
   }
 
-  /**
-   * Stops a node if it is running, and starts it with its files and a new state machine.
-   *
-   * @throws IllegalStateException if the node cannot start, or the cluster is closed
-   */
+  /// Stops a node if it is running, and starts it with its files and a new state machine.
+  ///
+  /// @throws IllegalStateException if the node cannot start, or the cluster is closed
   public synchronized void restart(NodeId id) {
     if (closed) {
       throw new IllegalStateException("cannot restart " + id + ", because the cluster is closed");
@@ -317,20 +298,18 @@ public final class LocalCluster<C, R> implements AutoCloseable {
     open(listen(id, address(id)), null);
   }
 
-  /**
-   * Drops all messages between a node and its peers until {@link #heal}. Clients still reach it.
-   */
+  /// Drops all messages between a node and its peers until [#heal]. Clients still reach it.
   public void isolate(NodeId id) {
     address(id);
     isolated.add(id);
   }
 
-  /** Ends the isolation of all nodes. */
+  /// Ends the isolation of all nodes.
   public void heal() {
     isolated.clear();
   }
 
-  /** Closes the client, stops all nodes and deletes their files. */
+  /// Closes the client, stops all nodes and deletes their files.
   @Override
   public synchronized void close() {
     if (closed) {

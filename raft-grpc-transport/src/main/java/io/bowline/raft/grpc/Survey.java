@@ -21,49 +21,42 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A cluster-wide status report: the responses of the queried nodes and of the other members that
- * they list. Immutable.
- */
+/// A cluster-wide status report: the responses of the queried nodes and of the other members that
+/// they list. Immutable.
 public record Survey(List<Answer> answers) {
-  /** The search behind an address ends after this many connections in a row find no new node. */
+  /// The search behind an address ends after this many connections in a row find no new node.
   private static final int MAX_FRUITLESS_CONNECTIONS = 12;
 
-  /** How often an address is tried if no node responds, because a balancer may pick a dead one. */
+  /// How often an address is tried if no node responds, because a balancer may pick a dead one.
   private static final int MAX_FIRST_CONNECTIONS = 3;
 
-  /**
-   * The result of querying one node.
-   *
-   * @param host the node's status, or null if the query failed
-   * @param failure the error message, or an empty string on success
-   * @param clockAheadMillis how far the node's clock is ahead of the local clock, or negative if it
-   *     is behind. Network delay makes the offset uncertain, so this is the possible value closest
-   *     to zero
-   */
+  /// The result of querying one node.
+  ///
+  /// @param host the node's status, or null if the query failed
+  /// @param failure the error message, or an empty string on success
+  /// @param clockAheadMillis how far the node's clock is ahead of the local clock, or negative if
+  ///   it is behind. Network delay makes the offset uncertain, so this is the possible value
+  ///   closest to zero
   public record Answer(
       String address, @Nullable HostView host, String failure, long clockAheadMillis) {}
 
-  /** The status of one group as reported by one node. */
+  /// The status of one group as reported by one node.
   public record Seen(String address, HostView host, GroupView group) {}
 
-  /** Copies the list. */
+  /// Copies the list.
   public Survey {
     answers = List.copyOf(answers);
   }
 
-  /**
-   * Queries the given nodes in parallel, then any other members that they list. Blocks for at most
-   * three times the timeout. A discovered node counts as failed unless its cluster is that of a
-   * given node.
-   *
-   * <p>If no member responds at its own address, a given address may be a load balancer. This
-   * method then connects to it repeatedly to find the other members. Their answers have addresses
-   * such as {@code host:port#2}, which name the connections and are valid for the same {@code
-   * admin}.
-   *
-   * @param group the group to report on, or an empty string for all groups
-   */
+  /// Queries the given nodes in parallel, then any other members that they list. Blocks for at most
+  /// three times the timeout. A discovered node counts as failed unless its cluster is that of a
+  /// given node.
+  ///
+  /// If no member responds at its own address, a given address may be a load balancer. This method
+  /// then connects to it repeatedly to find the other members. Their answers have addresses such as
+  /// `host:port#2`, which name the connections and are valid for the same `admin`.
+  ///
+  /// @param group the group to report on, or an empty string for all groups
   public static Survey of(
       GrpcAdmin admin, Collection<String> addresses, String group, Duration timeout) {
     long deadline = System.nanoTime() + timeout.toNanos();
@@ -94,7 +87,7 @@ public record Survey(List<Answer> answers) {
         : survey.searchBehind(admin, named.answers, group, timeout);
   }
 
-  /** A member's address may have passed to another cluster, which may have the same groups. */
+  /// A member's address may have passed to another cluster, which may have the same groups.
   private Answer rejectOtherCluster(Answer found) {
     HostView host = found.host();
     if (host == null
@@ -132,7 +125,7 @@ public record Survey(List<Answer> answers) {
     return !nodes().containsAll(members().map(MemberView::getId).toList());
   }
 
-  /** Looks for the missing members behind the given addresses that have answered. */
+  /// Looks for the missing members behind the given addresses that have answered.
   private Survey searchBehind(GrpcAdmin admin, List<Answer> given, String group, Duration timeout) {
     long deadline = System.nanoTime() + timeout.toNanos();
     Survey survey = this;
@@ -173,7 +166,7 @@ public record Survey(List<Answer> answers) {
             .toList());
   }
 
-  /** Like {@link #of}, but queries only the given addresses. */
+  /// Like [#of], but queries only the given addresses.
   public static Survey only(
       GrpcAdmin admin, Collection<String> addresses, String group, Duration timeout) {
     try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -202,16 +195,14 @@ public record Survey(List<Answer> answers) {
     }
   }
 
-  /** Returns the status of each node that responded. */
+  /// Returns the status of each node that responded.
   public List<HostView> hosts() {
     return answers.stream().map(Answer::host).filter(Objects::nonNull).toList();
   }
 
-  /**
-   * Returns the nodes' reports by group ID. Each list starts with the leader's report, if any, and
-   * is otherwise ordered by descending term and commit index. If the bootstrap IDs differ, as with
-   * a replica that is left over from a destroyed group, the most common ID precedes the others.
-   */
+  /// Returns the nodes' reports by group ID. Each list starts with the leader's report, if any, and
+  /// is otherwise ordered by descending term and commit index. If the bootstrap IDs differ, as with
+  /// a replica that is left over from a destroyed group, the most common ID precedes the others.
   public Map<String, List<Seen>> groups() {
     Map<String, List<Seen>> groups = new TreeMap<>();
     for (Answer answer : answers) {

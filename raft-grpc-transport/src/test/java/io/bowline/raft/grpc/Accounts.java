@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
 
-/** Account balances, with JSON commands, a typed query and JSON snapshots. */
+/// Account balances, with JSON commands, a typed query and JSON snapshots.
 class Accounts implements QueryableStateMachine<Accounts.Deposit, Long>, Snapshottable {
   record Deposit(String account, long cents) {
     Deposit {

@@ -26,9 +26,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests adding a previously unknown node to a group over real connections. */
+/// Tests adding a previously unknown node to a group over real connections.
 class AddedNodeTest {
-  /** Counts applied commands. */
+  /// Counts applied commands.
   private static final class Counter implements StateMachine<String, Long> {
     final AtomicLong count = new AtomicLong();
 
@@ -72,10 +72,8 @@ class AddedNodeTest {
         .directory(directory.resolve(host.node().value()));
   }
 
-  /**
-   * A client must find a newly added node even though it sent no requests during the membership
-   * change and the only node that it was configured with has shut down.
-   */
+  /// A client must find a newly added node even though it sent no requests during the membership
+  /// change and the only node that it was configured with has shut down.
   @Test
   void idleClientLearnsOfReplacementNode() throws Exception {
     RaftHost first = host("n1");

@@ -45,10 +45,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests authorization, status and restore in the admin API over TLS. The CLI tests cover the
- * individual commands.
- */
+/// Tests authorization, status and restore in the admin API over TLS. The CLI tests cover the
+/// individual commands.
 class AdminTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 

@@ -17,17 +17,17 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 
-/** Checks the dependency rules of this module's production code. */
+/// Checks the dependency rules of this module's production code.
 @AnalyzeClasses(locations = ArchitectureTest.ThisModule.class)
 class ArchitectureTest {
   private static final String RAFT = "io.bowline.raft";
   private static final String INTERNAL = RAFT + ".grpc.internal";
 
-  /** The internal packages in dependency order. Each may use only those listed before it. */
+  /// The internal packages in dependency order. Each may use only those listed before it.
   private static final List<String> PACKAGE_ORDER =
       List.of("net", "wire", "tls", "limit", "peer", "client", "admin");
 
-  /** Leaves out the core and the testkit, which are built first and have their own rules. */
+  /// Leaves out the core and the testkit, which are built first and have their own rules.
   static final class ThisModule implements LocationProvider {
     @Override
     public Set<Location> get(Class<?> testClass) {
@@ -45,9 +45,7 @@ class ArchitectureTest {
           .resideInAnyPackage(
               RAFT + ".core..", RAFT + ".runtime..", RAFT + ".storage..", RAFT + ".testkit..");
 
-  /**
-   * Confines Netty to a few classes, so that an application can use a different Netty alongside.
-   */
+  /// Confines Netty to a few classes, so that an application can use a different Netty alongside.
   @ArchTest
   static final ArchRule onlyNettyAdaptersUseNetty =
       noClasses()
@@ -76,10 +74,8 @@ class ArchitectureTest {
     }
   }
 
-  /**
-   * Forbids package cycles, except that internal packages may use the public value types and
-   * callback interfaces.
-   */
+  /// Forbids package cycles, except that internal packages may use the public value types and
+  /// callback interfaces.
   @ArchTest
   static final ArchRule packagesHaveNoCycles =
       slices()

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests backing up a running group and restoring a new group from the backup. */
+/// Tests backing up a running group and restoring a new group from the backup.
 class BackupTest {
   private static final GroupId GROUP = GroupId.of("counts");
   private static final long STATE_BYTES = 2 << 20;
@@ -166,7 +166,7 @@ class BackupTest {
     }
   }
 
-  /** Returns a stream that runs the given action on its third write. */
+  /// Returns a stream that runs the given action on its third write.
   private static OutputStream sink(Runnable fault) {
     return new ByteArrayOutputStream() {
       private int writes;

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests when an event loop lets the host postpone work until other connections were read. */
+/// Tests when an event loop lets the host postpone work until other connections were read.
 class BusyConnectionsOverGrpcTest {
   private final List<GrpcClientTransport> transports = new ArrayList<>();
   private final AtomicInteger postponed = new AtomicInteger();

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Rotates a group's CA while a client writes, following docs/operations/security-reference.md. */
+/// Rotates a group's CA while a client writes, following docs/operations/security-reference.md.
 class CaRotationTest {
   @TempDir Path directory;
   private final Map<String, PemFiles> files = new LinkedHashMap<>();
@@ -30,7 +30,7 @@ class CaRotationTest {
     return "bowline://test/" + (holder.equals("shop") ? "client/" : "node/") + holder;
   }
 
-  /** Applies a change to the TLS files and waits until every node and client has reloaded them. */
+  /// Applies a change to the TLS files and waits until every node and client has reloaded them.
   private void change(Executable update) throws Throwable {
     List<SSLContext> before = sslContexts();
     update.execute();
@@ -93,7 +93,7 @@ class CaRotationTest {
     return count;
   }
 
-  /** Runs a query over new connections. */
+  /// Runs a query over new connections.
   private static Outcome<Long> read(ThreeNodeCluster group, Tls tls, int seconds) {
     try (GrpcClientTransport transport = GrpcClientTransport.builder().tls(tls).build();
         RaftClient<String, Long> client =

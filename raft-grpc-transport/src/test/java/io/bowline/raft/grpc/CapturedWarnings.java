@@ -8,9 +8,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.slf4j.LoggerFactory;
 
-/**
- * Captures a logger's warnings until closed. The default logger is that of {@link GrpcTransport}.
- */
+/// Captures a logger's warnings until closed. The default logger is that of [GrpcTransport].
 public final class CapturedWarnings extends AppenderBase<ILoggingEvent> implements AutoCloseable {
   private final Logger logger;
   private final List<String> lines = new CopyOnWriteArrayList<>();
@@ -36,7 +34,7 @@ public final class CapturedWarnings extends AppenderBase<ILoggingEvent> implemen
     }
   }
 
-  /** Returns the warnings that contain all of the given fragments. */
+  /// Returns the warnings that contain all of the given fragments.
   public List<String> containing(String... fragments) {
     return lines.stream()
         .filter(line -> List.of(fragments).stream().allMatch(line::contains))

@@ -34,14 +34,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.Logger;
 
-/** Tests restarting nodes with member lists that differ from their stored membership. */
+/// Tests restarting nodes with member lists that differ from their stored membership.
 class ChangedMemberListTest {
 
   @TempDir Path directory;
   private final List<RaftHost> hosts = new ArrayList<>();
   private final CapturedWarnings warnings = new CapturedWarnings(GroupBuilder.class);
 
-  /** Holds a port on which no node listens. */
+  /// Holds a port on which no node listens.
   private final Socket notListening = new Socket();
 
   @AfterEach
@@ -51,7 +51,7 @@ class ChangedMemberListTest {
     warnings.close();
   }
 
-  /** Opens a host on a free port. */
+  /// Opens a host on a free port.
   private RaftHost host(String id) throws RaftException {
     return host(id, "127.0.0.1:0");
   }
@@ -67,7 +67,7 @@ class ChangedMemberListTest {
     return host;
   }
 
-  /** Restarts the host on a different port. */
+  /// Restarts the host on a different port.
   private RaftHost restartOnNewPort(RaftHost before) throws RaftException {
     RaftHost now = host(before.node().value());
     StableLeader.close(List.of(before));
@@ -91,7 +91,7 @@ class ChangedMemberListTest {
     return Member.voter(NodeId.of("n9"), "127.0.0.1:" + notListening.getLocalPort());
   }
 
-  /** Only a leader that has committed an entry of its term answers a read. */
+  /// Only a leader that has committed an entry of its term answers a read.
   private static boolean hasCommitted(RaftNode<String, Long> node) {
     return node.read("x").join().hasReply();
   }
@@ -168,7 +168,7 @@ class ChangedMemberListTest {
         .hasMessageContaining("was created with the member list [n1 VOTER, n9 VOTER]");
   }
 
-  /** Each member takes the next one's address, so a follower always has the leader's. */
+  /// Each member takes the next one's address, so a follower always has the leader's.
   @ParameterizedTest
   @ValueSource(ints = {2, 3})
   void membersThatExchangedAddressesServeClientsAndMoveInOneChange(int size) throws Exception {

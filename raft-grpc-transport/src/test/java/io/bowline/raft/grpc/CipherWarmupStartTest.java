@@ -17,11 +17,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests which processes warm up the cipher. That happens once per JVM, so each gets a new one. */
+/// Tests which processes warm up the cipher. That happens once per JVM, so each gets a new one.
 @Tag("slow")
 @Timeout(120)
 class CipherWarmupStartTest {
-  /** Three of these pass the limit of 1 MiB only if requests and replies both count. */
+  /// Three of these pass the limit of 1 MiB only if requests and replies both count.
   private static final Payload LARGE = Payload.of(new byte[200 << 10]);
 
   @TempDir Path directory;
@@ -71,7 +71,7 @@ class CipherWarmupStartTest {
     return listener.opened;
   }
 
-  /** Prints after each step whether the warm-up has started. */
+  /// Prints after each step whether the warm-up has started.
   public static void main(String[] args) throws IOException {
     Tls tls = Tls.of(Path.of(args[1]), Path.of(args[2]), Path.of(args[3]));
     if (args[0].equals("host")) {

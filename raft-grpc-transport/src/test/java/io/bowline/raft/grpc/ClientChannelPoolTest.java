@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests how the clients of one transport share connections. */
+/// Tests how the clients of one transport share connections.
 class ClientChannelPoolTest {
   private final GrpcClientTransport clients = NoDialTimeout.clients();
 
@@ -32,7 +32,7 @@ class ClientChannelPoolTest {
     clients.close();
   }
 
-  /** A server that records its connections and either ignores them or closes them immediately. */
+  /// A server that records its connections and either ignores them or closes them immediately.
   private static final class UnresponsiveServer implements AutoCloseable {
     private final ServerSocket socket =
         new ServerSocket(0, 1_000, InetAddress.getLoopbackAddress());

@@ -31,7 +31,7 @@ class ClientConnectionTest {
   private TestHost node;
   private GrpcClientTransport clients;
 
-  /** Records the callbacks of a connection. */
+  /// Records the callbacks of a connection.
   static final class RecordingListener implements ClientTransport.Listener {
     final Queue<ClientReply> replies = new ConcurrentLinkedQueue<>();
     final Queue<String> closed = new ConcurrentLinkedQueue<>();
@@ -306,7 +306,7 @@ class ClientConnectionTest {
     await().until(() -> connection.send(List.of(command(0, 1))));
   }
 
-  /** Sends requests until the queue is full. Returns how many were accepted. */
+  /// Sends requests until the queue is full. Returns how many were accepted.
   private static long fill(ClientTransport.Connection connection, AtomicLong sent) {
     long before = sent.get();
     while (connection.send(List.of(command(sent.get() + 1, 1000)))) {

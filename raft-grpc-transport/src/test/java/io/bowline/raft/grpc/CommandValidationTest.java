@@ -41,7 +41,7 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the checks that precede a proposal: legacy codecs and the admission rule. */
+/// Tests the checks that precede a proposal: legacy codecs and the admission rule.
 class CommandValidationTest {
   private static final NodeId N1 = NodeId.of("n1");
   private static final String VALIDATOR = "io.bowline.raft.host.call.CommandValidator";
@@ -152,7 +152,7 @@ class CommandValidationTest {
         .hasStackTraceContaining("legacyCommands is already set for level 1");
   }
 
-  /** Only n2 has a short election timeout. It leads first, and its successor keeps the lead. */
+  /// Only n2 has a short election timeout. It leads first, and its successor keeps the lead.
   private static RaftConfig config(NodeId id) {
     RaftConfig.Builder config = StableLeader.config();
     if (id.value().equals("n2")) {
@@ -166,7 +166,7 @@ class CommandValidationTest {
     return cluster.leader().equals(to);
   }
 
-  /** Blocks in the command "block" until it is released. */
+  /// Blocks in the command "block" until it is released.
   private static final class Gate implements StateMachine<String, Long> {
     final CompletableFuture<Void> entered = new CompletableFuture<>();
     final CompletableFuture<Void> released = new CompletableFuture<>();
@@ -195,7 +195,7 @@ class CommandValidationTest {
         .config(StableLeader.config().build());
   }
 
-  /** Returns a sole voter that supports level 2, in a group at level 1. */
+  /// Returns a sole voter that supports level 2, in a group at level 1.
   private static LocalCluster<String, Long> upgradedNode(
       Gate gate, UnaryOperator<GroupBuilder<String, Long>> options) {
     AtomicBoolean upgraded = new AtomicBoolean();

@@ -45,10 +45,8 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Exceeds each of the server's limits from one loopback address, then checks that a client at
- * another address is still served. {@code bench strangers} measures the cost under load.
- */
+/// Exceeds each of the server's limits from one loopback address, then checks that a client at
+/// another address is still served. `bench strangers` measures the cost under load.
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux: binds to 127.0.0.66")
 @Tag("slow")
 class FloodTest {
@@ -284,7 +282,7 @@ class FloodTest {
         .isEqualTo(AcceptedConnection.MAX_BACKLOGGED_STREAMS);
   }
 
-  /** Sends the first {@code frames} frames of a 60 MiB message. */
+  /// Sends the first `frames` frames of a 60 MiB message.
   private static void sendPartialMessage(RawHttp2Connection on, int stream, int frames) {
     on.sendFrame(
         FrameRateLimiter.DATA,
@@ -323,10 +321,9 @@ class FloodTest {
     sent.get(20, TimeUnit.SECONDS);
   }
 
-  /**
-   * Several large messages arrive interleaved and together exceed the server's memory budget. If
-   * the server paused every connection at an equal share of that budget, no message would complete.
-   */
+  /// Several large messages arrive interleaved and together exceed the server's memory budget. If
+  /// the server paused every connection at an equal share of that budget, no message would
+  /// complete.
   @ParameterizedTest
   @ValueSource(ints = {1, 40})
   void concurrentMessagesAllArriveEvenIfTogetherTheyExceedTheMemoryBudget(int connections) {

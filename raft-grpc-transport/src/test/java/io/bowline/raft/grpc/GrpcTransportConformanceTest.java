@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 
-/** Runs the transport conformance tests over gRPC. */
+/// Runs the transport conformance tests over gRPC.
 class GrpcTransportConformanceTest extends TransportConformance {
   private final CapturedWarnings warnings = new CapturedWarnings();
 

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Tests what the metrics and the liveness probe show after a halt or a failed open. */
+/// Tests what the metrics and the liveness probe show after a halt or a failed open.
 @Isolated("a dead thread fails the liveness of every host in the JVM")
 class HaltVisibilityTest {
   private static final GroupId GROUP = GroupId.of("main");

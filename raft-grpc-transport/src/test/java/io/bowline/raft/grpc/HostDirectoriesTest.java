@@ -45,10 +45,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests three hosts that each spread their groups over two storage directories, using gRPC and real
- * disks.
- */
+/// Tests three hosts that each spread their groups over two storage directories, using gRPC and
+/// real disks.
 @Timeout(120)
 @Tag("slow")
 class HostDirectoriesTest {
@@ -65,7 +63,7 @@ class HostDirectoriesTest {
     return IntStream.range(0, 12).mapToObj(number -> GroupId.of(name + number)).toList();
   }
 
-  /** Replies to each command with its log index. */
+  /// Replies to each command with its log index.
   private static final class IndexStateMachine implements StateMachine<String, Long> {
     @Override
     public void apply(CommittedBatch<String, Long> batch) {
@@ -80,10 +78,8 @@ class HostDirectoriesTest {
     }
   }
 
-  /**
-   * A disk that lets a test inject a fault before each fsync in the directory named "bad" on node
-   * n1.
-   */
+  /// A disk that lets a test inject a fault before each fsync in the directory named "bad" on node
+  /// n1.
   private final class FaultyDisk extends ForwardingDisk {
     FaultyDisk() {
       super(new FileDisk());
@@ -218,11 +214,9 @@ class HostDirectoriesTest {
     write(GOOD);
   }
 
-  /**
-   * Makes fsync hang in one storage directory and expects groups in the other to keep working. The
-   * hung directory has more groups than there are log writer threads, so the test fails if each
-   * blocked group occupies a thread.
-   */
+  /// Makes fsync hang in one storage directory and expects groups in the other to keep working. The
+  /// hung directory has more groups than there are log writer threads, so the test fails if each
+  /// blocked group occupies a thread.
   @Test
   void hungDirectoryDoesNotBlockOthers() throws ClassNotFoundException {
     CompletableFuture<String> released = new CompletableFuture<>();

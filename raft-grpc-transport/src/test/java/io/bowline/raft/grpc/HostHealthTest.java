@@ -24,11 +24,11 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the process-wide health status from startup to shutdown. */
+/// Tests the process-wide health status from startup to shutdown.
 class HostHealthTest {
   private static final GroupId GROUP = GroupId.of("slow");
 
-  /** A state machine that blocks while applying its first command, until the test releases it. */
+  /// A state machine that blocks while applying its first command, until the test releases it.
   private static final class BlockingStateMachine implements StateMachine<String, Long> {
     private final CountDownLatch reached = new CountDownLatch(1);
     private final CountDownLatch released = new CountDownLatch(1);

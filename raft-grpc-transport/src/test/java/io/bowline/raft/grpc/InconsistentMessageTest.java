@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tests messages whose fields are each in range but contradict one another. */
+/// Tests messages whose fields are each in range but contradict one another.
 class InconsistentMessageTest {
   private static final NodeId N1 = NodeId.of("n1");
 

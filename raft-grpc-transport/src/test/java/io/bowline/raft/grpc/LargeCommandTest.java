@@ -27,14 +27,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Checks that followers replicate commands that exceed their own size limits but not the leader's.
- */
+/// Checks that followers replicate commands that exceed their own size limits but not the leader's.
 class LargeCommandTest {
   private static final int LARGE = 4 << 20;
   private static final GroupId GROUP = GroupId.of("large");
 
-  /** Records the length of each command. */
+  /// Records the length of each command.
   private static final class Lengths implements StateMachine<String, Long> {
     final List<Integer> applied = new CopyOnWriteArrayList<>();
 
@@ -62,10 +60,7 @@ class LargeCommandTest {
 
   private final List<Lengths> machines = new ArrayList<>();
 
-  /**
-   * Starts three nodes and returns the leader, n3. The nodes in {@code small} get small size
-   * limits.
-   */
+  /// Starts three nodes and returns the leader, n3. The nodes in `small` get small size limits.
   private RaftNode<String, Long> open(Set<String> small) throws Exception {
 
     for (String id : List.of("n1", "n2", "n3")) {

@@ -11,10 +11,8 @@ import java.io.InputStream;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 
-/**
- * Counts commands. Its snapshots have a configurable size and deterministic content, which restore
- * verifies.
- */
+/// Counts commands. Its snapshots have a configurable size and deterministic content, which restore
+/// verifies.
 final class LargeSnapshotStateMachine implements StateMachine<String, Long>, Snapshottable {
   private static final int CHUNK_BYTES = 64 << 10;
 

@@ -21,7 +21,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Tests listen addresses, startup errors and the health service. */
+/// Tests listen addresses, startup errors and the health service.
 class ListeningTest {
   private static final LocalNode NODE = new LocalNode(TestHost.CLUSTER, NodeId.of("n1"), 1, 1000);
 

@@ -13,16 +13,16 @@ import java.util.stream.Stream;
 import javax.management.JMException;
 import javax.management.ObjectName;
 
-/** Counts this process's live Bowline objects, threads and open files, for leak tests. */
+/// Counts this process's live Bowline objects, threads and open files, for leak tests.
 final class LiveResourceCounts {
-  /** Class names are given without this prefix. */
+  /// Class names are given without this prefix.
   static final String PREFIX = "io.bowline.raft.";
 
   private static final Splitter COLUMNS = Splitter.on(CharMatcher.whitespace()).omitEmptyStrings();
 
   private LiveResourceCounts() {}
 
-  /** Returns the number of reachable instances of each class, omitting classes that have none. */
+  /// Returns the number of reachable instances of each class, omitting classes that have none.
   static Map<String, Long> of(List<String> names) {
     String histogram;
     try {
@@ -54,14 +54,14 @@ final class LiveResourceCounts {
     return Thread.getAllStackTraces().size();
   }
 
-  /** Counts the open files under the directory. */
+  /// Counts the open files under the directory.
   static long filesUnder(Path directory) throws IOException {
     try (Stream<Path> open = Files.list(Path.of("/proc/self/fd"))) {
       return open.filter(file -> target(file).startsWith(directory.toString())).count();
     }
   }
 
-  /** Counts all open file descriptors. */
+  /// Counts all open file descriptors.
   static long files() throws IOException {
     try (Stream<Path> open = Files.list(Path.of("/proc/self/fd"))) {
       return open.count();

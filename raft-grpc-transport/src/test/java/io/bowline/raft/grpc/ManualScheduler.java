@@ -9,9 +9,7 @@ import java.util.Comparator;
 import java.util.PriorityQueue;
 import java.util.concurrent.Callable;
 
-/**
- * A scheduler whose clock moves only when the test advances it. Due tasks run on its own thread.
- */
+/// A scheduler whose clock moves only when the test advances it. Due tasks run on its own thread.
 public final class ManualScheduler implements Scheduler {
   private static final Duration STEP = Duration.ofMillis(20);
 
@@ -37,15 +35,13 @@ public final class ManualScheduler implements Scheduler {
     advance(Duration.ZERO);
   }
 
-  /** Returns the longest delay of any task scheduled so far. */
+  /// Returns the longest delay of any task scheduled so far.
   synchronized Duration maxDelay() {
     return Duration.ofNanos(maxDelayNanos);
   }
 
-  /**
-   * Advances the clock until the condition holds. The steps are small, so that real sockets make
-   * progress in between.
-   */
+  /// Advances the clock until the condition holds. The steps are small, so that real sockets make
+  /// progress in between.
   public void advanceUntil(Callable<Boolean> condition) {
     await()
         .pollInterval(Duration.ofMillis(2))
@@ -55,16 +51,13 @@ public final class ManualScheduler implements Scheduler {
         });
   }
 
-  /** Returns the number of pending tasks that are due within the given time. */
+  /// Returns the number of pending tasks that are due within the given time.
   synchronized long tasksDueWithin(Duration time) {
     return pending.stream().filter(task -> task.dueNanos() - nowNanos <= time.toNanos()).count();
   }
 
-  /**
-   * Waits for the condition, advancing the clock only while a task is due within {@code horizon}.
-   * Short timers therefore fire, but waiting for a slow real socket does not trigger longer
-   * timeouts.
-   */
+  /// Waits for the condition, advancing the clock only while a task is due within `horizon`. Short
+  /// timers therefore fire, but waiting for a slow real socket does not trigger longer timeouts.
   void runShortTimersUntil(Duration horizon, Callable<Boolean> condition) {
     await()
         .until(() -> {

@@ -11,12 +11,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
-/**
- * A scheduler that runs every task except the dial timeout, which it recognizes by its delay. A
- * handshake can outlast that timeout on a busy machine. A {@code RaftClient} or a node then dials
- * again, but a test that watches a single connection would see it fail. {@link #expire} runs the
- * withheld timeouts.
- */
+/// A scheduler that runs every task except the dial timeout, which it recognizes by its delay. A
+/// handshake can outlast that timeout on a busy machine. A `RaftClient` or a node then dials again,
+/// but a test that watches a single connection would see it fail. [#expire] runs the withheld
+/// timeouts.
 public final class NoDialTimeout implements Scheduler {
   private final Scheduler delegate;
   private final Queue<Runnable> withheld = new ConcurrentLinkedQueue<>();
@@ -25,17 +23,17 @@ public final class NoDialTimeout implements Scheduler {
     this.delegate = delegate;
   }
 
-  /** Returns a plaintext client transport without a dial timeout. */
+  /// Returns a plaintext client transport without a dial timeout.
   static GrpcClientTransport clients() {
     return clients(GrpcClientTransport.builder().plaintext());
   }
 
-  /** Builds a client transport without a dial timeout. Its builder has no setting for that. */
+  /// Builds a client transport without a dial timeout. Its builder has no setting for that.
   public static GrpcClientTransport clients(GrpcClientTransport.Builder builder) {
     return clients(builder, NoDialTimeout::new);
   }
 
-  /** Builds a client transport, and replaces the scheduler of its connections. */
+  /// Builds a client transport, and replaces the scheduler of its connections.
   static GrpcClientTransport clients(
       GrpcClientTransport.Builder builder, Function<Scheduler, NoDialTimeout> replace) {
     GrpcClientTransport transport = builder.build();
@@ -73,7 +71,7 @@ public final class NoDialTimeout implements Scheduler {
     }
   }
 
-  /** Waits until that many dials have set their timeouts, and runs those on this thread. */
+  /// Waits until that many dials have set their timeouts, and runs those on this thread.
   void expire(int dials) {
     await().until(() -> withheld.size() >= dials);
     for (int i = 0; i < dials; i++) {
@@ -81,7 +79,7 @@ public final class NoDialTimeout implements Scheduler {
     }
   }
 
-  /** The retry of a group's refused handshake has the same delay as the dial timeout. */
+  /// The retry of a group's refused handshake has the same delay as the dial timeout.
   private static boolean isHandshakeRetry() {
     return StackWalker.getInstance()
         .walk(frames ->

@@ -12,7 +12,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the clients that a node opens for its own group. */
+/// Tests the clients that a node opens for its own group.
 class NodeClientTest {
   @TempDir Path directory;
 

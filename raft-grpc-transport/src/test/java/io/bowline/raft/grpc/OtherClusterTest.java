@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests callers that are given, or discover, the address of a namesake of their group. */
+/// Tests callers that are given, or discover, the address of a namesake of their group.
 class OtherClusterTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests peers that stop reading, disconnect and reconnect. */
+/// Tests peers that stop reading, disconnect and reconnect.
 class PeerConnectionTest {
   private static final int BATCH_BYTES = 256 << 10;
   private static final EntryBatch ENTRIES = TestHost.entries(1, 1, 1, BATCH_BYTES);
@@ -52,10 +52,8 @@ class PeerConnectionTest {
     return new Message.AppendEntries(n1.id, 1, 1, EntryId.ZERO, ENTRIES, 0);
   }
 
-  /**
-   * Stalls the connection that carries log entries, and sends batches until its send queue is full.
-   * Returns the number of batches accepted.
-   */
+  /// Stalls the connection that carries log entries, and sends batches until its send queue is
+  /// full. Returns the number of batches accepted.
   private int fill() {
     cable.holdAfter(1 << 20);
     int accepted = 0;

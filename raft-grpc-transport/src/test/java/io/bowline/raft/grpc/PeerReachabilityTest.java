@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-/** Tests address formats, peers that have moved, and peers that never respond. */
+/// Tests address formats, peers that have moved, and peers that never respond.
 class PeerReachabilityTest {
   private final List<AutoCloseable> open = new ArrayList<>();
   private final CapturedWarnings warnings = new CapturedWarnings();
@@ -182,10 +182,8 @@ class PeerReachabilityTest {
     assertThat(n3.received).isEmpty();
   }
 
-  /**
-   * Returns an address whose accept queue is full, so that connecting hangs as if the machine were
-   * down.
-   */
+  /// Returns an address whose accept queue is full, so that connecting hangs as if the machine were
+  /// down.
   private String blackHole() throws IOException {
     ServerSocket never = new ServerSocket();
     open.add(never);
@@ -247,11 +245,9 @@ class PeerReachabilityTest {
     assertThat(threads("bowline-names")).as("at most one for each name").isBetween(1L, 2L);
   }
 
-  /**
-   * Changes a peer's address while a connection attempt to the old one hangs. The new address must
-   * be tried at once, before other old addresses. Without a dial timeout, the old attempt never
-   * ends.
-   */
+  /// Changes a peer's address while a connection attempt to the old one hangs. The new address must
+  /// be tried at once, before other old addresses. Without a dial timeout, the old attempt never
+  /// ends.
   @Test
   void newPeerAddressIsTriedWithoutWaitingForAHungConnectionAttempt() throws IOException {
     TestHost n1 = start("n1");

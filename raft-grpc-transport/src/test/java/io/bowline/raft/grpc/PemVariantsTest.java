@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Loads PEM files as editors, Windows and copying from other documents leave them. */
+/// Loads PEM files as editors, Windows and copying from other documents leave them.
 class PemVariantsTest {
   @TempDir Path directory;
   private final TestCertificateAuthority root = new TestCertificateAuthority("root");

@@ -28,20 +28,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Restarts the leader at the same address before its followers time out. Its messages after the
- * restart must not count as leader heartbeats and delay the election.
- */
+/// Restarts the leader at the same address before its followers time out. Its messages after the
+/// restart must not count as leader heartbeats and delay the election.
 @Tag("long")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class QuickRestartTest {
   private static final long[] PAUSES_MILLIS = {0, 10, 100, 500, 900, 1_100};
   private static final int ROUNDS = Integer.getInteger("bowline.restarts", 3);
 
-  /** The default election timeout. */
+  /// The default election timeout.
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
 
-  /** A restartable member of the group. */
+  /// A restartable member of the group.
   private static final class Node {
     final NodeId id;
     private final Path directory;
@@ -71,10 +69,8 @@ class QuickRestartTest {
       node = group().bootstrap(members);
     }
 
-    /**
-     * Restarts the node. The transport closes first, so that the shutdown looks like a crash to
-     * peers.
-     */
+    /// Restarts the node. The transport closes first, so that the shutdown looks like a crash to
+    /// peers.
     void restart(long pauseMillis) throws Exception {
       String address = host.address();
       transport.close();
@@ -139,7 +135,7 @@ class QuickRestartTest {
     return Duration.ofNanos(System.nanoTime() - begin);
   }
 
-  /** Returns whether all nodes know a leader and have the same term and applied index. */
+  /// Returns whether all nodes know a leader and have the same term and applied index.
   private boolean hasConverged() {
     List<NodeStatus> all = nodes.stream().map(Node::status).toList();
     return all.stream().allMatch(one -> one.leader() != null)

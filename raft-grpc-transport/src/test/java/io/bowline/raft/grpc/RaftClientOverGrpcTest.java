@@ -22,12 +22,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests large numbers of clients, and clients that use a wrong group, a bad address or a halted
- * node.
- */
+/// Tests large numbers of clients, and clients that use a wrong group, a bad address or a halted
+/// node.
 class RaftClientOverGrpcTest {
-  /** A timeout that no test waits for, so a call that ends did not depend on it. */
+  /// A timeout that no test waits for, so a call that ends did not depend on it.
   private static final Duration NEVER = Duration.ofHours(1);
 
   @TempDir Path directory;

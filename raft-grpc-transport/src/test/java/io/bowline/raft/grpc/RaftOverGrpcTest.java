@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** End-to-end tests of three nodes and a client, over loopback gRPC and with real files. */
+/// End-to-end tests of three nodes and a client, over loopback gRPC and with real files.
 class RaftOverGrpcTest {
   private static final GroupId GROUP = GroupId.of("counts");
   private static final int LEADER = 2;

@@ -22,10 +22,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * A minimal plaintext HTTP/2 client with a chosen source address, for sending frames that gRPC
- * never would.
- */
+/// A minimal plaintext HTTP/2 client with a chosen source address, for sending frames that gRPC
+/// never would.
 final class RawHttp2Connection implements AutoCloseable {
   static final int SETTINGS = 4;
 
@@ -39,7 +37,7 @@ final class RawHttp2Connection implements AutoCloseable {
     sendFrame(SETTINGS, 0, 0, new byte[0]);
   }
 
-  /** Writes bytes, ignoring a closed connection. */
+  /// Writes bytes, ignoring a closed connection.
   private void write(byte[] bytes) {
     try {
       socket.getOutputStream().write(bytes);
@@ -58,9 +56,8 @@ final class RawHttp2Connection implements AutoCloseable {
             .array());
   }
 
-  /**
-   * Opens a stream and returns its ID. The extra arguments are alternating header names and values.
-   */
+  /// Opens a stream and returns its ID. The extra arguments are alternating header names and
+  /// values.
   int open(String method, String... extraHeaders) {
     ByteArrayOutputStream block = new ByteArrayOutputStream();
     List<String> text =
@@ -90,7 +87,7 @@ final class RawHttp2Connection implements AutoCloseable {
     return lastStream;
   }
 
-  /** Sends a message of at most 16,000 bytes in one frame. */
+  /// Sends a message of at most 16,000 bytes in one frame.
   void send(int stream, MessageLite message) {
     sendFrame(
         FrameRateLimiter.DATA,
@@ -103,7 +100,7 @@ final class RawHttp2Connection implements AutoCloseable {
             .array());
   }
 
-  /** Opens a client stream, sends its hello and returns the stream ID. */
+  /// Opens a client stream, sends its hello and returns the stream ID.
   int openClientStream() {
     int stream = open(RpcMethods.CLIENT + "/" + RpcMethods.REQUESTS);
     send(
@@ -117,7 +114,7 @@ final class RawHttp2Connection implements AutoCloseable {
     return stream;
   }
 
-  /** Reads until the server closes the connection (true) or a read times out (false). */
+  /// Reads until the server closes the connection (true) or a read times out (false).
   boolean isClosedWithin(Duration timeout) {
     try {
       socket.setSoTimeout((int) timeout.toMillis());
@@ -128,7 +125,7 @@ final class RawHttp2Connection implements AutoCloseable {
     }
   }
 
-  /** Reads until the given text arrives. */
+  /// Reads until the given text arrives.
   void expect(String text) throws IOException {
     socket.setSoTimeout(20_000);
     StringBuilder received = new StringBuilder();

@@ -21,10 +21,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Counts the bytes that a member can send in one round trip, by discarding everything that the
- * receiver sends back, including its HTTP/2 window updates.
- */
+/// Counts the bytes that a member can send in one round trip, by discarding everything that the
+/// receiver sends back, including its HTTP/2 window updates.
 @Tag("slow")
 class ReceiveWindowTest {
   private static final int MESSAGES = 48;

@@ -19,13 +19,11 @@ import java.util.logging.Logger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs hosts in class loaders of their own, as a servlet container does. */
+/// Runs hosts in class loaders of their own, as a servlet container does.
 @Tag("slow")
 class RedeploymentTest {
-  /**
-   * Keeps the loaders from being collected. When the JVM unloads a copy of Netty's native library,
-   * that copy unregisters the native methods of the one on the class path, which later tests use.
-   */
+  /// Keeps the loaders from being collected. When the JVM unloads a copy of Netty's native library,
+  /// that copy unregisters the native methods of the one on the class path, which later tests use.
   private static final List<URLClassLoader> LOADERS = new ArrayList<>();
 
   private final Logger shared = Logger.getLogger("io.grpc.internal.ServerImpl");

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests a client's read on a view that takes longer than the client's attempt timeout. */
+/// Tests a client's read on a view that takes longer than the client's attempt timeout.
 @Tag("slow")
 class RemoteViewReadTest {
   private static final QueryType<String, String> SCAN =
@@ -40,7 +40,7 @@ class RemoteViewReadTest {
 
   private final CountDownLatch release = new CountDownLatch(1);
 
-  /** The cancellation flag of each call of the handler. */
+  /// The cancellation flag of each call of the handler.
   private final List<BooleanSupplier> calls = new CopyOnWriteArrayList<>();
 
   private RaftHost host;
@@ -92,7 +92,7 @@ class RemoteViewReadTest {
     host.close();
   }
 
-  /** Uses the mode whose request carries the shortest timeout. */
+  /// Uses the mode whose request carries the shortest timeout.
   @Test
   void slowReadRunsOnceAndIsNotCancelled() throws Exception {
     var written = (Outcome.Committed<String>) client.submitAndWait("x");

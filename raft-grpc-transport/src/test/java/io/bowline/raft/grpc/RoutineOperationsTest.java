@@ -38,7 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that three healthy hosts log no warning, using gRPC and real disks. */
+/// Checks that three healthy hosts log no warning, using gRPC and real disks.
 @Tag("slow")
 @Timeout(120)
 class RoutineOperationsTest {
@@ -46,7 +46,7 @@ class RoutineOperationsTest {
   private static final List<NodeId> IDS =
       List.of(NodeId.of("n1"), NodeId.of("n2"), NodeId.of("n3"));
 
-  /** The long timeout keeps a busy test machine from counting as a stalled disk. */
+  /// The long timeout keeps a busy test machine from counting as a stalled disk.
   private static final RaftConfig CONFIG =
       RaftConfig.builder().electionTimeout(Duration.ofSeconds(4)).build();
 

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that long-lived streams depend neither on their age nor on the caller that opened them. */
+/// Tests that long-lived streams depend neither on their age nor on the caller that opened them.
 class SharedStreamLifetimeTest {
   private static final int MESSAGES_LEFT = 3;
 
@@ -165,7 +165,7 @@ class SharedStreamLifetimeTest {
     }
   }
 
-  /** Uses up nearly all the messages that a stream has requested from gRPC in advance. */
+  /// Uses up nearly all the messages that a stream has requested from gRPC in advance.
   private static void age(Object stream) throws ReflectiveOperationException {
     Queue<Object> reachable = new ArrayDeque<>(List.of(read(stream, "call")));
     Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());

@@ -13,15 +13,13 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks that connections that fail soon after the handshake do not reset the reconnect backoff.
- */
+/// Checks that connections that fail soon after the handshake do not reset the reconnect backoff.
 class ShortLivedConnectionTest {
   private static final Duration LIFETIME = Duration.ofMillis(300);
 
   private final ManualScheduler clock = new ManualScheduler();
 
-  /** A proxy that counts connections and resets each one after a short time. */
+  /// A proxy that counts connections and resets each one after a short time.
   private final class ResettingProxy implements AutoCloseable {
     final AtomicInteger attempts = new AtomicInteger();
     private final TcpProxy relay;

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests with real nodes that slow and permanently failing calls run once and end in time. */
+/// Tests with real nodes that slow and permanently failing calls run once and end in time.
 class SlowOrFailingCallsTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -41,7 +41,7 @@ class SlowOrFailingCallsTest {
   private final CompletableFuture<Boolean> released = new CompletableFuture<>();
   private final AtomicInteger runs = new AtomicInteger();
 
-  /** Echoes each call. The text "large" has a large reply, and the query "slow" blocks. */
+  /// Echoes each call. The text "large" has a large reply, and the query "slow" blocks.
   private final class Echo implements StateMachine<String, String> {
     @Override
     public void apply(CommittedBatch<String, String> batch) {
@@ -87,7 +87,7 @@ class SlowOrFailingCallsTest {
                     .directory(directory.resolve(host.node().value()))));
   }
 
-  /** The long timeouts ensure that only the node's replies end or move a call. */
+  /// The long timeouts ensure that only the node's replies end or move a call.
   private RaftClientBuilder<String, String> client() {
     return nodes
         .getFirst()

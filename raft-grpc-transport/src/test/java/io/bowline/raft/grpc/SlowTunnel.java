@@ -15,16 +15,16 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A TCP forwarder on loopback that accepts bytes at once, and delivers them at a limited rate. */
+/// A TCP forwarder on loopback that accepts bytes at once, and delivers them at a limited rate.
 final class SlowTunnel implements AutoCloseable {
   final AtomicInteger connections = new AtomicInteger();
 
-  /** The sockets that the caller or the target has closed. */
+  /// The sockets that the caller or the target has closed.
   final AtomicInteger closedSockets = new AtomicInteger();
 
   final AtomicLong acceptedBytes = new AtomicLong();
 
-  /** Whether the tunnel silently drops everything, including the closing of a socket. */
+  /// Whether the tunnel silently drops everything, including the closing of a socket.
   volatile boolean dead;
 
   private final ServerSocket listener;
@@ -84,7 +84,7 @@ final class SlowTunnel implements AutoCloseable {
     return true;
   }
 
-  /** Runs a task until one of its sockets is closed. */
+  /// Runs a task until one of its sockets is closed.
   private static void start(Callable<?> task) {
     var thread = Executors.newSingleThreadExecutor();
     var _ = thread.submit(task);

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("slow")
 class SnapshotCheckStatusTest {
-  /** Holds one number. JSON reads a small one back as an {@code Integer}. */
+  /// Holds one number. JSON reads a small one back as an `Integer`.
   private static final class Register implements StateMachine<Long, Long>, Snapshottable {
     private final JacksonCodec<List<Number>> codec =
         JacksonCodec.of(new TypeReference<>() {}, new ObjectMapper());

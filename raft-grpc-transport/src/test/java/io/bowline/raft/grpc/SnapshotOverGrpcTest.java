@@ -32,9 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Checks that a node catches up by snapshot over gRPC after the entries it missed were compacted.
- */
+/// Checks that a node catches up by snapshot over gRPC after the entries it missed were compacted.
 @Timeout(180)
 class SnapshotOverGrpcTest {
   private static final long STATE_BYTES = 12 << 20;
@@ -45,7 +43,7 @@ class SnapshotOverGrpcTest {
   private final Map<String, LargeSnapshotStateMachine> machines = new LinkedHashMap<>();
   private RaftNode<String, Long> leader;
 
-  /** Snapshot chunks that start after this offset are dropped, which stalls a transfer there. */
+  /// Snapshot chunks that start after this offset are dropped, which stalls a transfer there.
   private volatile long maxChunkOffset = Long.MAX_VALUE;
 
   private void listen(String id) throws Exception {
@@ -119,10 +117,8 @@ class SnapshotOverGrpcTest {
     calls.forEach(call -> assertThat(call.join()).isInstanceOf(Outcome.Committed.class));
   }
 
-  /**
-   * Writes until the leader has deleted an entry that a stopped node lacks. The deletion of an
-   * older segment proves nothing, because the next one may begin where that node's log ends.
-   */
+  /// Writes until the leader has deleted an entry that a stopped node lacks. The deletion of an
+  /// older segment proves nothing, because the next one may begin where that node's log ends.
   private void compactMissedEntry() throws IOException {
     write(1);
     List<Path> segments;
@@ -144,7 +140,7 @@ class SnapshotOverGrpcTest {
     }
   }
 
-  /** The node is also stopped during the transfer, and restarts with a partial snapshot on disk. */
+  /// The node is also stopped during the transfer, and restarts with a partial snapshot on disk.
   @Test
   @Tag("slow")
   void laggingNodeInstallsSnapshotDespiteRestartDuringTransfer() throws Exception {

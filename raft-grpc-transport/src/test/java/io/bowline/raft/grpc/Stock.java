@@ -11,7 +11,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Both versions of the service that docs/guide/low-level.md upgrades. */
+/// Both versions of the service that docs/guide/low-level.md upgrades.
 final class Stock implements StateMachine<Stock.Command, Long> {
   @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "type")
   @JsonSubTypes({
@@ -58,7 +58,7 @@ final class Stock implements StateMachine<Stock.Command, Long> {
     return (long) counts.size();
   }
 
-  /** The version at application level 1. */
+  /// The version at application level 1.
   static final class V1 implements StateMachine<CommandV1, Long> {
     private final Map<String, Long> counts = new TreeMap<>();
 

@@ -12,9 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests a host whose acceptor thread runs no more tasks, as after an {@code Error} has ended it.
- */
+/// Tests a host whose acceptor thread runs no more tasks, as after an `Error` has ended it.
 @Tag("slow")
 class StuckAcceptorTest {
   @Test

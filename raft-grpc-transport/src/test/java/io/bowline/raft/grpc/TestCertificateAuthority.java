@@ -25,9 +25,9 @@ import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
-/** A certificate authority that writes PEM files, as an operator's would. */
+/// A certificate authority that writes PEM files, as an operator's would.
 final class TestCertificateAuthority {
-  /** The certificate, key and CA files of one identity. */
+  /// The certificate, key and CA files of one identity.
   record PemFiles(Path certificate, Path key, Path authorities) {
     static PemFiles in(Path directory) throws IOException {
       Files.createDirectories(directory);
@@ -53,10 +53,8 @@ final class TestCertificateAuthority {
   private final KeyPair keys = generateKeyPair("EC");
   private final String pem;
 
-  /**
-   * The intermediate CA certificates, in PEM format, that are appended to each certificate that
-   * this CA issues. Empty for a root CA.
-   */
+  /// The intermediate CA certificates, in PEM format, that are appended to each certificate that
+  /// this CA issues. Empty for a root CA.
   private final String intermediates;
 
   TestCertificateAuthority(String name) throws Exception {
@@ -80,21 +78,19 @@ final class TestCertificateAuthority {
     this.intermediates = pem + parent.intermediates;
   }
 
-  /** Issues a CA:TRUE certificate that is valid between the given days, counted from now. */
+  /// Issues a CA:TRUE certificate that is valid between the given days, counted from now.
   TestCertificateAuthority subordinate(String name, int from, int to, String... uris)
       throws Exception {
     return new TestCertificateAuthority(this, name, from, to, uris);
   }
 
-  /**
-   * Writes this intermediate CA's own certificate chain and key, so that a test can use them as a
-   * node's or client's credentials.
-   */
+  /// Writes this intermediate CA's own certificate chain and key, so that a test can use them as a
+  /// node's or client's credentials.
   PemFiles asLeaf(Path directory) throws IOException {
     return write(directory, intermediates, keys);
   }
 
-  /** Issues a leaf that has the subject and key of {@code original}. */
+  /// Issues a leaf that has the subject and key of `original`.
   PemFiles issueLookalike(Path directory, TestCertificateAuthority original, String uri)
       throws Exception {
     return write(
@@ -103,7 +99,7 @@ final class TestCertificateAuthority {
         original.keys);
   }
 
-  /** Issues a leaf with a single extended key usage. */
+  /// Issues a leaf with a single extended key usage.
   PemFiles issueFor(KeyPurposeId usage, Path directory, String uri) throws Exception {
     KeyPair own = generateKeyPair("EC");
     X509v3CertificateBuilder certificate =
@@ -112,18 +108,14 @@ final class TestCertificateAuthority {
     return write(directory, signed(certificate) + intermediates, own);
   }
 
-  /**
-   * Issues a certificate that is valid from yesterday until 30 days from now, with a CA file that
-   * trusts this CA.
-   */
+  /// Issues a certificate that is valid from yesterday until 30 days from now, with a CA file that
+  /// trusts this CA.
   PemFiles issue(Path directory, String... uris) throws Exception {
     return issue(directory, "EC", -1, 30, uris).trusting(this);
   }
 
-  /**
-   * Issues a certificate that is valid between the given days, counted from now. Leaves the CA file
-   * unchanged.
-   */
+  /// Issues a certificate that is valid between the given days, counted from now. Leaves the CA
+  /// file unchanged.
   PemFiles issue(Path directory, String kind, int from, double to, String... uris)
       throws Exception {
     KeyPair own = generateKeyPair(kind);

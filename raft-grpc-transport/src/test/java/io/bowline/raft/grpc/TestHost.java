@@ -32,7 +32,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A fake host with a real transport. It performs group handshakes and records the callbacks. */
+/// A fake host with a real transport. It performs group handshakes and records the callbacks.
 public final class TestHost implements TransportHandler, AutoCloseable {
   public static final GroupId GROUP = GroupId.of("main");
   public static final ClusterId CLUSTER = ClusterId.of("test");
@@ -89,7 +89,7 @@ public final class TestHost implements TransportHandler, AutoCloseable {
         new LocalNode(cluster, NodeId.of(id), 1, maxMessageBytes));
   }
 
-  /** Starts a host that keeps its dial timeout, unlike those of the other overloads. */
+  /// Starts a host that keeps its dial timeout, unlike those of the other overloads.
   public static TestHost start(GrpcTransport.Builder builder, LocalNode local) throws IOException {
     TestHost host = new TestHost(local.node(), builder.build());
     try {
@@ -101,10 +101,8 @@ public final class TestHost implements TransportHandler, AutoCloseable {
     return host;
   }
 
-  /**
-   * Returns the state that a replica reports in a group handshake. {@code start} is the number of
-   * times that its node has started.
-   */
+  /// Returns the state that a replica reports in a group handshake. `start` is the number of times
+  /// that its node has started.
   static ReplicaState replicaState(String node, long start) {
     return new ReplicaState(
         new Incarnation(node.hashCode(), start),
@@ -238,7 +236,7 @@ public final class TestHost implements TransportHandler, AutoCloseable {
     }
   }
 
-  /** Returns the number of request batches that are being left unanswered. */
+  /// Returns the number of request batches that are being left unanswered.
   int heldBatches() {
     return held.size();
   }
@@ -251,10 +249,8 @@ public final class TestHost implements TransportHandler, AutoCloseable {
     replies.reply(answers);
   }
 
-  /**
-   * Answers the client requests that this host has deliberately left unanswered, and stops delaying
-   * new ones.
-   */
+  /// Answers the client requests that this host has deliberately left unanswered, and stops
+  /// delaying new ones.
   void answerHeld() {
     holdAnswers = false;
     for (Runnable next = held.poll(); next != null; next = held.poll()) {

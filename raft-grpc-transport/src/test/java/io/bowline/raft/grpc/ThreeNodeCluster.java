@@ -24,10 +24,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A three-node group on loopback with real files. It has a {@link StableLeader}, unless it resumes
- * from existing files. A test can make any node's state machine throw.
- */
+/// A three-node group on loopback with real files. It has a [StableLeader], unless it resumes from
+/// existing files. A test can make any node's state machine throw.
 final class ThreeNodeCluster implements AutoCloseable {
   static final GroupId GROUP = GroupId.of("counts");
 
@@ -36,7 +34,7 @@ final class ThreeNodeCluster implements AutoCloseable {
   final List<GrpcTransport> transports = new ArrayList<>();
   final GrpcClientTransport clients = GrpcClientTransport.plaintext();
 
-  /** The node whose state machine throws on the next command, or null. */
+  /// The node whose state machine throws on the next command, or null.
   volatile @Nullable NodeId broken;
 
   ThreeNodeCluster(Path directory, UnaryOperator<RaftHost.Builder> configureHost)
@@ -137,10 +135,7 @@ final class ThreeNodeCluster implements AutoCloseable {
         .timeout(Polling.TIMEOUT);
   }
 
-  /**
-   * Waits until all nodes know a leader, and returns its position in {@code hosts} and {@code
-   * nodes}.
-   */
+  /// Waits until all nodes know a leader, and returns its position in `hosts` and `nodes`.
   int leader() {
     return await()
         .until(

@@ -16,13 +16,13 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
-/** A transport decorator that records how long the host's callbacks take. */
+/// A transport decorator that records how long the host's callbacks take.
 record TimedTransport(Transport real, Queue<Long> callbackNanos) implements Transport {
   TimedTransport(Transport real) {
     this(real, new ConcurrentLinkedQueue<>());
   }
 
-  /** Returns a percentile of the callback durations, in nanoseconds. */
+  /// Returns a percentile of the callback durations, in nanoseconds.
   long percentile(double percent) {
     List<Long> sorted = callbackNanos.stream().sorted().toList();
     return sorted.get((int) Math.min(sorted.size() - 1, sorted.size() * percent / 100));

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests name mapping and the user's own managers. */
+/// Tests name mapping and the user's own managers.
 class TlsBuilderTest {
   private static final String N1 = "spiffe://example.org/node/n1";
   private static final String APP = "spiffe://example.org/app/shop";

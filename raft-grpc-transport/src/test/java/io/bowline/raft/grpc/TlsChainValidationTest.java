@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Validation of a {@link Tls}'s own certificate chain, at startup and on reload. */
+/// Validation of a [Tls]'s own certificate chain, at startup and on reload.
 class TlsChainValidationTest {
   private static final String NODE = "bowline://test/node/n1";
   private static final String CLIENT = "bowline://test/client/shop";

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests loading and reloading the files of a {@link Tls}. */
+/// Tests loading and reloading the files of a [Tls].
 class TlsFilesTest {
   private static final String N1 = "bowline://test/node/n1";
 

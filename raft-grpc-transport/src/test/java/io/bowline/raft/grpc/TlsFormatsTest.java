@@ -33,15 +33,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvFileSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Connects with files from {@code openssl} and {@code keytool}. The CA and the certificates in
- * subdirectories come from the commands in docs/operations/security.md.
- */
+/// Connects with files from `openssl` and `keytool`. The CA and the certificates in subdirectories
+/// come from the commands in docs/operations/security.md.
 @Tag("slow")
 class TlsFormatsTest {
   private static final char[] PASSWORD = "secret".toCharArray();
 
-  /** {@code issue NAME [ALTERNATIVE_NAMES [CA]]} certifies NAME.key as NAME.crt. */
+  /// `issue NAME [ALTERNATIVE_NAMES [CA]]` certifies NAME.key as NAME.crt.
   private static final String FUNCTIONS =
       """
       issue() {

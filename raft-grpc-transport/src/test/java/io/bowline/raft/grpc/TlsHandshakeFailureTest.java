@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks that a failed handshake is reported with its real cause. */
+/// Checks that a failed handshake is reported with its real cause.
 class TlsHandshakeFailureTest {
   private static final String NODE = "bowline://test/node/n1";
 

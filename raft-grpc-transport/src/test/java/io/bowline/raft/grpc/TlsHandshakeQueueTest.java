@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests what a host does with a TLS handshake that has waited for the handshake thread. */
+/// Tests what a host does with a TLS handshake that has waited for the handshake thread.
 class TlsHandshakeQueueTest {
   @ParameterizedTest
   @CsvSource({"2, false", "8, true"})

@@ -5,7 +5,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.transport.LocalNode;
 import java.io.IOException;
 
-/** Makes real TLS connections on loopback. */
+/// Makes real TLS connections on loopback.
 final class TlsProbe {
   static final String CONNECTED = "connected";
 
@@ -18,7 +18,7 @@ final class TlsProbe {
         .serve();
   }
 
-  /** Connects a client to a new node n1. Returns {@link #CONNECTED} or the client's error. */
+  /// Connects a client to a new node n1. Returns [#CONNECTED] or the client's error.
   static String connect(Tls client, Tls server) throws Exception {
     try (TestHost node = startNode(server)) {
       return connect(GrpcClientTransport.builder().tls(client), node.transport.address());

@@ -27,7 +27,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests when, and in which order, the dials of a client transport call its token supplier. */
+/// Tests when, and in which order, the dials of a client transport call its token supplier.
 class TokenDialTest {
   private final AtomicInteger calls = new AtomicInteger();
   private volatile Supplier<String> supplier = () -> "shop";
@@ -63,7 +63,7 @@ class TokenDialTest {
     node.close();
   }
 
-  /** Dials the node, and waits until the connection has opened or failed. */
+  /// Dials the node, and waits until the connection has opened or failed.
   private RecordingListener dial() {
     RecordingListener listener = new RecordingListener();
     clients.connect(address, listener);
@@ -149,7 +149,7 @@ class TokenDialTest {
     assertThat(served).startsWith(first, second);
   }
 
-  /** Records when its dial has got a token. */
+  /// Records when its dial has got a token.
   private record OrderListener(Queue<Integer> served, int number)
       implements ClientTransport.Listener {
     @Override

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests queries that have their own request and reply types, on one node. */
+/// Tests queries that have their own request and reply types, on one node.
 class TypedQueryTest {
   private static final GroupId GROUP = GroupId.of("accounts");
 

@@ -50,10 +50,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Checks that a node with TLS rejects unauthorized callers before they reach the host, and logs the
- * reason.
- */
+/// Checks that a node with TLS rejects unauthorized callers before they reach the host, and logs
+/// the reason.
 class UnauthorizedCallerTest {
   @TempDir Path directory;
   private final TestCertificateAuthority ours = new TestCertificateAuthority("ours");
@@ -93,7 +91,7 @@ class UnauthorizedCallerTest {
     return clients;
   }
 
-  /** Connects a client that must be rejected, and returns the reason that it receives. */
+  /// Connects a client that must be rejected, and returns the reason that it receives.
   private String refusal(GrpcClientTransport.Builder client, String address) {
     RecordingListener observed = new RecordingListener();
     clients(client).connect(address, observed);
@@ -233,11 +231,9 @@ class UnauthorizedCallerTest {
     }
   }
 
-  /**
-   * Starts a peer handshake that claims to be from n2, with arbitrary TLS credentials. It bypasses
-   * GrpcTransport, which refuses to start with another identity's certificate. Returns why the
-   * stream closed.
-   */
+  /// Starts a peer handshake that claims to be from n2, with arbitrary TLS credentials. It bypasses
+  /// GrpcTransport, which refuses to start with another identity's certificate. Returns why the
+  /// stream closed.
   private String helloAsN2(TestHost node, Tls with) throws Exception {
     AccessControl accessControl =
         new AccessControl(Tls.contextOrNull(with), null, Authorizer.ALL_GROUPS);

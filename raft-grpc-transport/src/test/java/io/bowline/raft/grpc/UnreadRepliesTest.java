@@ -34,7 +34,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that small queries with large replies cannot exhaust a node's memory. */
+/// Checks that small queries with large replies cannot exhaust a node's memory.
 @Tag("slow")
 class UnreadRepliesTest {
   private static final GroupId GROUP = GroupId.of("large");

@@ -5,7 +5,7 @@ import io.bowline.raft.StateMachine;
 import java.util.HashMap;
 import java.util.Map;
 
-/** A state machine that counts how often each word was submitted. */
+/// A state machine that counts how often each word was submitted.
 final class WordCountStateMachine implements StateMachine<String, Long> {
   private final Map<String, Long> counts = new HashMap<>();
 

@@ -18,7 +18,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The samples of docs/guide/state-machine.md and docs/guide/testing.md. */
+/// The samples of docs/guide/state-machine.md and docs/guide/testing.md.
 @Tag("slow")
 class AccountsTest {
   private static final CommandType<String, Long> CLOSE =

@@ -5,25 +5,23 @@ import io.bowline.raft.testkit.service.ClientCall;
 import io.bowline.raft.testkit.service.Replica;
 import java.util.List;
 
-/**
- * The final state of a run: clients have stopped, all calls have completed, and every healed node
- * has applied all committed entries.
- *
- * @param calls the calls of all clients, in invocation order
- * @param replicas the state machines of the healed nodes
- * @param faults the injected faults
- * @param <C> the command and query type
- * @param <R> the reply type
- */
+/// The final state of a run: clients have stopped, all calls have completed, and every healed node
+/// has applied all committed entries.
+///
+/// @param calls the calls of all clients, in invocation order
+/// @param replicas the state machines of the healed nodes
+/// @param faults the injected faults
+/// @param <C> the command and query type
+/// @param <R> the reply type
 public record RunEnd<C, R>(
     List<ClientCall<C, R>> calls, List<Replica<C, R>> replicas, FaultSchedule faults) {
-  /** Copies the lists. */
+  /// Copies the lists.
   public RunEnd {
     calls = List.copyOf(calls);
     replicas = List.copyOf(replicas);
   }
 
-  /** Runs a query directly on each replica, bypassing Raft, and returns the replies. */
+  /// Runs a query directly on each replica, bypassing Raft, and returns the replies.
   public List<R> answers(C query) {
     return replicas.stream().map(replica -> answer(replica, query)).toList();
   }
@@ -37,17 +35,17 @@ public record RunEnd<C, R>(
     }
   }
 
-  /** Returns the commands that their clients saw succeed. */
+  /// Returns the commands that their clients saw succeed.
   public List<C> acknowledged() {
     return commands(ClientCall.Ending.ACKNOWLEDGED);
   }
 
-  /** Returns the commands that were rejected and are known not to have taken effect. */
+  /// Returns the commands that were rejected and are known not to have taken effect.
   public List<C> refused() {
     return commands(ClientCall.Ending.REFUSED);
   }
 
-  /** Returns the commands whose outcome is unknown to their clients. */
+  /// Returns the commands whose outcome is unknown to their clients.
   public List<C> unknown() {
     return commands(ClientCall.Ending.UNKNOWN);
   }

@@ -28,16 +28,14 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Sends requests to the service in a {@link SimulatedCluster}. Requests go through the production
- * client, which finds the leader and retries. Use {@link #at} to call one node directly instead.
- * Not thread-safe.
- *
- * @param <C> the command and query type
- * @param <R> the reply type
- */
+/// Sends requests to the service in a [SimulatedCluster]. Requests go through the production
+/// client, which finds the leader and retries. Use [#at] to call one node directly instead. Not
+/// thread-safe.
+///
+/// @param <C> the command and query type
+/// @param <R> the reply type
 public final class SimulatedService<C, R> {
-  /** A running client or node, with the functions that submit commands and queries to it. */
+  /// A running client or node, with the functions that submit commands and queries to it.
   private record Endpoint<C, R>(
       int slot,
       ProcessLifetime life,
@@ -57,98 +55,85 @@ public final class SimulatedService<C, R> {
     this.targetNode = targetNode;
   }
 
-  /** Returns a handle that calls the given node directly, as code in the node's process would. */
+  /// Returns a handle that calls the given node directly, as code in the node's process would.
   public SimulatedService<C, R> at(NodeId node) {
     return new SimulatedService<>(cluster, service, node);
   }
 
-  /**
-   * Submits a command and advances time until it commits.
-   *
-   * @return the state machine's reply
-   * @throws AssertionError if the command is rejected or its outcome is unknown
-   */
+  /// Submits a command and advances time until it commits.
+  ///
+  /// @return the state machine's reply
+  /// @throws AssertionError if the command is rejected or its outcome is unknown
   public R write(C command) {
     return requireCommitted("write " + command, tryToWrite(command));
   }
 
-  /** Like {@link #write(Object)}, for a typed command. */
+  /// Like [#write(Object)], for a typed command.
   @SuppressWarnings("unchecked") // A service with plain commands refuses it, which fails the test.
   public <Q, A> A write(CommandType<Q, A> type, Q request) {
     return ((Reply) write((C) type.command(request))).value(type);
   }
 
-  /**
-   * Performs a linearizable read, which reflects all previously acknowledged writes.
-   *
-   * @return the state machine's reply
-   * @throws AssertionError if the read fails
-   */
+  /// Performs a linearizable read, which reflects all previously acknowledged writes.
+  ///
+  /// @return the state machine's reply
+  /// @throws AssertionError if the read fails
   public R read(C query) {
     return requireCommitted("read " + query, tryToRead(query));
   }
 
-  /**
-   * Submits a command, advances time until it completes, and returns the outcome. As with {@code
-   * RaftClient}, a rejected command ends as {@code NotCommitted}, with the reason in {@link
-   * Refusal.Invalid}.
-   */
+  /// Submits a command, advances time until it completes, and returns the outcome. As with
+  /// `RaftClient`, a rejected command ends as `NotCommitted`, with the reason in [Refusal.Invalid].
   public Outcome<R> tryToWrite(C command) {
     return outcomeOf(submit(command));
   }
 
-  /** Like {@link #tryToWrite(Object)}, for a typed command. */
+  /// Like [#tryToWrite(Object)], for a typed command.
   @SuppressWarnings("unchecked") // A service with plain commands refuses it.
   public <Q, A> Outcome<A> tryToWrite(CommandType<Q, A> type, Q request) {
     return tryToWrite((C) type.command(request)).map(reply -> ((Reply) reply).value(type));
   }
 
-  /** Starts a linearizable read, advances time until it completes, and returns the outcome. */
+  /// Starts a linearizable read, advances time until it completes, and returns the outcome.
   public Outcome<R> tryToRead(C query) {
     return tryToRead(query, ReadMode.linearizable());
   }
 
-  /** Starts a read in the given mode, advances time until it completes, and returns the outcome. */
+  /// Starts a read in the given mode, advances time until it completes, and returns the outcome.
   public Outcome<R> tryToRead(C query, ReadMode mode) {
     return outcomeOf(send(new Request<>(query, true), mode));
   }
 
-  /**
-   * Submits a command without waiting. The call makes progress whenever the cluster's time
-   * advances.
-   */
+  /// Submits a command without waiting. The call makes progress whenever the cluster's time
+  /// advances.
   public CompletableFuture<Outcome<R>> submit(C command) {
     return send(new Request<>(command, false), ReadMode.linearizable());
   }
 
-  /**
-   * Performs a linearizable read of a typed query.
-   *
-   * @return the handler's reply
-   * @throws AssertionError if the read fails
-   */
+  /// Performs a linearizable read of a typed query.
+  ///
+  /// @return the handler's reply
+  /// @throws AssertionError if the read fails
   public <Q, A> A read(QueryType<Q, A> type, Q request) {
     return requireCommitted(
         type + " of " + request, tryToRead(type, request, ReadMode.linearizable()));
   }
 
-  /** Starts a typed read, advances time until it completes, and returns the outcome. */
+  /// Starts a typed read, advances time until it completes, and returns the outcome.
   public <Q, A> Outcome<A> tryToRead(QueryType<Q, A> type, Q request, ReadMode mode) {
     return outcomeOf(startTyped(caller -> caller.read(type, request, mode)));
   }
 
-  /**
-   * Starts a watch, like {@code RaftClient.await}. It makes progress whenever the cluster's time
-   * advances, and {@link SimulatedCluster#settle} does not wait for it. From its first read on, the
-   * test fails if the query becomes ready without a matching signal.
-   *
-   * <pre>{@code
-   * var watch = jobs.await(CHANGES, new Since("jobs/", 0), Duration.ofMinutes(1));
-   * cluster.letPass(Duration.ofSeconds(1));
-   * jobs.write(new Put("jobs/1"));
-   * Changes changes = jobs.outcomeOf(watch).orElseThrow();
-   * }</pre>
-   */
+  /// Starts a watch, like `RaftClient.await`. It makes progress whenever the cluster's time
+  /// advances, and [SimulatedCluster#settle] does not wait for it. From its first read on, the test
+  /// fails if the query becomes ready without a matching signal.
+  ///
+  /// ```java
+  /// var watch = jobs.await(CHANGES, new Since("jobs/", 0), Duration.ofMinutes(1));
+  /// cluster.letPass(Duration.ofSeconds(1));
+  /// jobs.write(new Put("jobs/1"));
+  /// Changes changes = jobs.outcomeOf(watch).orElseThrow();
+  /// ```
   public <Q, A> CompletableFuture<Outcome<A>> await(
       QueryType<Q, A> type, Q request, Duration maxWait) {
     return startTyped(caller -> caller.await(type, request, maxWait));
@@ -161,10 +146,8 @@ public final class SimulatedService<C, R> {
     return started.getFirst();
   }
 
-  /**
-   * Queries the local state machine of every running node. The replies may be stale, so call {@link
-   * SimulatedCluster#settle()} before comparing them.
-   */
+  /// Queries the local state machine of every running node. The replies may be stale, so call
+  /// [SimulatedCluster#settle()] before comparing them.
   public List<R> copies(C query) {
     List<Integer> up = new ArrayList<>();
     for (SimulatedNode node : cluster.cluster().nodes()) {
@@ -191,11 +174,9 @@ public final class SimulatedService<C, R> {
         cluster.cluster().simulation().withExceptionMessages(what + " ended with " + outcome));
   }
 
-  /**
-   * Advances time until a call from {@link #submit} or {@link #await} completes.
-   *
-   * @throws AssertionError if that takes longer than a healthy cluster needs to recover
-   */
+  /// Advances time until a call from [#submit] or [#await] completes.
+  ///
+  /// @throws AssertionError if that takes longer than a healthy cluster needs to recover
   public <A> Outcome<A> outcomeOf(CompletableFuture<Outcome<A>> call) {
     cluster.await("answer", call::isDone);
     return call.join();

@@ -3,7 +3,7 @@ package io.bowline.raft.testkit;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.StateMachine;
 
-/** A test state machine that appends each command to a text and replies with the entire text. */
+/// A test state machine that appends each command to a text and replies with the entire text.
 final class DiaryStateMachine implements StateMachine<String, String> {
   private String words = "";
 

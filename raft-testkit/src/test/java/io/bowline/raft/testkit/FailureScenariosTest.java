@@ -15,10 +15,8 @@ import java.util.List;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/**
- * Short scenarios that show how a group behaves under common faults: what clients observe, and the
- * replicas' final state.
- */
+/// Short scenarios that show how a group behaves under common faults: what clients observe, and the
+/// replicas' final state.
 class FailureScenariosTest {
   private final SimulatedCluster cluster = SimulatedCluster.of(3);
   private final SimulatedService<String, String> diary =

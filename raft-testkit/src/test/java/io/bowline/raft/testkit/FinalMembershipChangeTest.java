@@ -15,9 +15,9 @@ import java.time.Duration;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests the membership change that must succeed at the end of a run. */
+/// Tests the membership change that must succeed at the end of a run.
 class FinalMembershipChangeTest {
-  /** A seed from which the operator draws the addition of a voter. */
+  /// A seed from which the operator draws the addition of a voter.
   private static final long ADD_VOTER = 4;
 
   @Test
@@ -31,12 +31,10 @@ class FinalMembershipChangeTest {
     assertThat(addAfterRefusal(seed, /* atOnce= */ false)).isInstanceOf(Done.class);
   }
 
-  /**
-   * Begins the final change at the instant at which the leader refuses a removed replica. The
-   * change wipes that replica's machine and adds it.
-   *
-   * @param atOnce whether the operator skips its wait before the first attempt
-   */
+  /// Begins the final change at the instant at which the leader refuses a removed replica. The
+  /// change wipes that replica's machine and adds it.
+  ///
+  /// @param atOnce whether the operator skips its wait before the first attempt
   private static MembershipOutcome addAfterRefusal(long seed, boolean atOnce) {
     SimulatedCluster cluster = SimulatedCluster.of(3, seed);
     cluster.serve(DiaryStateMachine::new, Codec.utf8(), Codec.utf8()).write("first");

@@ -21,7 +21,7 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tests the generators of {@link ServiceUnderTest#withModel}. */
+/// Tests the generators of [ServiceUnderTest#withModel].
 class GeneratorModelTest {
   private static final RunPlan PLAN =
       RunPlan.of(3)
@@ -32,7 +32,7 @@ class GeneratorModelTest {
   private static final QueryType<Long, Long> AGE =
       QueryType.of("age", Codec.int64(), Codec.int64());
 
-  /** A command names the current revision to raise it by 1,000, which no generator can guess. */
+  /// A command names the current revision to raise it by 1,000, which no generator can guess.
   private static final class Revisions implements QueryableStateMachine<Long, Long> {
     private final BiPredicate<Long, Long> matches;
     private long revision;

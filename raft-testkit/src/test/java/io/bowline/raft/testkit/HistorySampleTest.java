@@ -11,7 +11,7 @@ import io.bowline.raft.testkit.linearizability.Models;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** The sample of docs/guide/testing-reference.md#check-a-history-for-linearizability. */
+/// The sample of docs/guide/testing-reference.md#check-a-history-for-linearizability.
 class HistorySampleTest {
   @Test
   void recordedCallIsLinearizable() {

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests reads that come after a deadline, but before the command that acts on it. */
+/// Tests reads that come after a deadline, but before the command that acts on it.
 class LateReadTest {
   private static final RunPlan PLAN =
       RunPlan.of(1)
@@ -53,7 +53,7 @@ class LateReadTest {
     PLAIN
   }
 
-  /** The model of one seat, which each command holds anew. */
+  /// The model of one seat, which each command holds anew.
   private record Hold(long now, long deadline, boolean isHeld) {
     Hold at(long nanos) {
       return new Hold(nanos, deadline, isHeld && nanos < deadline);
@@ -70,7 +70,7 @@ class LateReadTest {
 
   private final AtomicInteger lateReads = new AtomicInteger();
 
-  /** Answers from the time that the hold has left, which is negative after its deadline. */
+  /// Answers from the time that the hold has left, which is negative after its deadline.
   private final class Seat implements QueryableStateMachine<Long, Status> {
     private final BiFunction<Long, Long, Status> answer;
     private LongSupplier clock = () -> 0;
@@ -194,7 +194,7 @@ class LateReadTest {
             _ -> new Status("free", 0)));
   }
 
-  /** The model's timer hands the seat to a waiter, so it is held before and after that timer. */
+  /// The model's timer hands the seat to a waiter, so it is held before and after that timer.
   private static Hold handOver(Hold hold, long nanos) {
     return new Hold(nanos, hold.deadline(), hold.isHeld());
   }

@@ -30,10 +30,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Scripted tests of failover, leadership transfer and leader stability. The election timeout is one
- * second.
- */
+/// Scripted tests of failover, leadership transfer and leader stability. The election timeout is
+/// one second.
 class LeadershipScenariosTest {
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
 
@@ -201,10 +199,8 @@ class LeadershipScenariosTest {
     assertThat(term()).isEqualTo(term);
   }
 
-  /**
-   * A transfer must succeed although the voters still hear from the old leader (compare the bug
-   * dragonboat#223).
-   */
+  /// A transfer must succeed although the voters still hear from the old leader (compare the bug
+  /// dragonboat#223).
   @Test
   void transferTargetSkipsPreVoteAndWinsDespiteLiveLeader() {
     NodeId successor = cluster.followers().getFirst();
@@ -251,10 +247,8 @@ class LeadershipScenariosTest {
     assertThat(term()).isEqualTo(term);
   }
 
-  /**
-   * Nodes of equal priority must not pass leadership back and forth (compare the Apache Ratis bug
-   * RATIS-1770).
-   */
+  /// Nodes of equal priority must not pass leadership back and forth (compare the Apache Ratis bug
+  /// RATIS-1770).
   @Test
   void leadershipDoesNotFlapBetweenEqualPriorities() {
     List<NodeId> preferred = cluster.followers();
@@ -317,7 +311,7 @@ class LeadershipScenariosTest {
         .noneMatch(Message.PreVote.class::isInstance);
   }
 
-  /** A slowed replica with lucky timing applies promptly, so the check must allow the transfer. */
+  /// A slowed replica with lucky timing applies promptly, so the check must allow the transfer.
   @Test
   void slowLeaderMayGiveWayToAReplicaThatAppliesPromptly() {
     NodeId prompt = cluster.followers().getFirst();

@@ -16,9 +16,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that the multi-step membership faults reach the states that they are designed to produce.
- */
+/// Tests that the multi-step membership faults reach the states that they are designed to produce.
 class MemberFaultTest {
   private final SimulatedCluster cluster = SimulatedCluster.of(3).withSpares(1);
 

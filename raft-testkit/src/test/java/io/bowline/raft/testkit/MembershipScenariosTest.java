@@ -43,10 +43,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Scripted tests for membership bugs found in other Raft implementations (docs/development.md). The
- * simulator also checks its invariants at every step.
- */
+/// Scripted tests for membership bugs found in other Raft implementations (docs/development.md).
+/// The simulator also checks its invariants at every step.
 class MembershipScenariosTest {
   private static final NodeId N1 = NodeId.of("n1");
   private static final NodeId N2 = NodeId.of("n2");
@@ -98,10 +96,8 @@ class MembershipScenariosTest {
     return cluster.cluster().simulation().marks().newestTerm;
   }
 
-  /**
-   * Advances time until {@code count} more membership entries are appended. The last is not yet
-   * committed.
-   */
+  /// Advances time until `count` more membership entries are appended. The last is not yet
+  /// committed.
   private void awaitMembershipEntries(int count) {
     List<MembershipAt> seen = new ArrayList<>();
     cluster.cluster().protocol().members().watch(seen::add);

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** A storage without any optional feature, such as compaction. */
+/// A storage without any optional feature, such as compaction.
 public abstract class MinimalStorage implements RaftStorage {
   protected MinimalStorage() {}
 

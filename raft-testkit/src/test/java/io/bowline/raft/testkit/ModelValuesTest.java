@@ -29,7 +29,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests which commands and replies a model sees, and the failure for a codec that changes one. */
+/// Tests which commands and replies a model sees, and the failure for a codec that changes one.
 class ModelValuesTest {
   private static final RunPlan PLAN =
       RunPlan.of(1)
@@ -54,7 +54,7 @@ class ModelValuesTest {
     }
   }
 
-  /** Has neither {@code equals} nor {@code toString}. */
+  /// Has neither `equals` nor `toString`.
   private static final class Payment {
     private final long[] cents;
 
@@ -78,7 +78,7 @@ class ModelValuesTest {
     RaftProperty.run(PLAN, service(codec, Codec.int64(), _ -> 1L).asking(_ -> commands.get()));
   }
 
-  /** Keeps shared parts shared, and decodes a lambda to an instance of another class. */
+  /// Keeps shared parts shared, and decodes a lambda to an instance of another class.
   private static Codec<Object> serialized() {
     return Codec.of(
         value -> {
@@ -114,7 +114,7 @@ class ModelValuesTest {
         .hasMessageContaining("but the model expects bytes '\\x00'");
   }
 
-  /** The search for a linearization tries states that never occur, with any expected reply. */
+  /// The search for a linearization tries states that never occur, with any expected reply.
   @Test
   void expectedReplyWithEqualsIsNeverEncoded() {
     Codec<Long> positive =

@@ -14,7 +14,7 @@ import org.junit.platform.launcher.TestIdentifier;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
-/** Runs a test class from within a test and records the names and failures that JUnit reports. */
+/// Runs a test class from within a test and records the names and failures that JUnit reports.
 public final class NestedTestRun implements TestExecutionListener {
   private final List<String> names = new ArrayList<>();
   private final Map<String, Throwable> failures = new LinkedHashMap<>();
@@ -23,9 +23,7 @@ public final class NestedTestRun implements TestExecutionListener {
 
   private NestedTestRun() {}
 
-  /**
-   * Gives the testkit module access to the JUnit Platform, which its descriptor does not require.
-   */
+  /// Gives the testkit module access to the JUnit Platform, which its descriptor does not require.
   private static void addPlatformModuleReads() {
     try {
       for (String name :
@@ -39,12 +37,12 @@ public final class NestedTestRun implements TestExecutionListener {
     }
   }
 
-  /** Runs all tests of the given class through JUnit and returns the recorded results. */
+  /// Runs all tests of the given class through JUnit and returns the recorded results.
   public static NestedTestRun run(Class<?> tests) {
     return run(tests, Map.of());
   }
 
-  /** Like {@link #run(Class)}, with JUnit's configuration parameters. */
+  /// Like [#run(Class)], with JUnit's configuration parameters.
   public static NestedTestRun run(Class<?> tests, Map<String, String> configuration) {
     addPlatformModuleReads();
     LauncherDiscoveryRequest request =
@@ -58,9 +56,7 @@ public final class NestedTestRun implements TestExecutionListener {
     return launched;
   }
 
-  /**
-   * Runs the tests, and returns the messages that would reach the process's log from this thread.
-   */
+  /// Runs the tests, and returns the messages that would reach the process's log from this thread.
   public static List<String> logOf(Class<?> tests) {
     List<String> log = new ArrayList<>();
     GuardedLogger.Diversion before = GuardedLogger.divert((_, text) -> log.add(text.get()));
@@ -85,22 +81,22 @@ public final class NestedTestRun implements TestExecutionListener {
     reportEntries.add(entry.getKeyValuePairs());
   }
 
-  /** Returns the report entries that the tests published. */
+  /// Returns the report entries that the tests published.
   public List<Map<String, String>> reportEntries() {
     return reportEntries;
   }
 
-  /** The tests that ran, by their display names. */
+  /// The tests that ran, by their display names.
   public List<String> names() {
     return names;
   }
 
-  /** Returns the display names of the failed tests. */
+  /// Returns the display names of the failed tests.
   public List<String> failed() {
     return List.copyOf(failures.keySet());
   }
 
-  /** Returns the failure message, asserting that there was exactly one failure. */
+  /// Returns the failure message, asserting that there was exactly one failure.
   public String message() {
     if (failures.size() != 1) {
       throw new AssertionError("failures: " + failures);

@@ -35,10 +35,8 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * In-memory storage for tests only. It reports writes as durable, but the data survives only a
- * {@code close} and {@code resume} on the same object.
- */
+/// In-memory storage for tests only. It reports writes as durable, but the data survives only a
+/// `close` and `resume` on the same object.
 public final class NonDurableMemoryStorage implements StorageProvider {
   private final List<EntryBatch> batches = new ArrayList<>();
   private final Map<Incarnation, BootId> peers = new LinkedHashMap<>();
@@ -49,7 +47,7 @@ public final class NonDurableMemoryStorage implements StorageProvider {
   private EntryId before = EntryId.ZERO;
   private long timeBefore;
 
-  /** Creates an empty storage. */
+  /// Creates an empty storage.
   public NonDurableMemoryStorage() {}
 
   @Override
@@ -213,10 +211,8 @@ public final class NonDurableMemoryStorage implements StorageProvider {
       }
     }
 
-    /**
-     * Returns the error for writes to a storage that is fenced (barred from further use), or {@code
-     * null} if writes are allowed.
-     */
+    /// Returns the error for writes to a storage that is fenced (barred from further use), or
+    /// `null` if writes are allowed.
     private @Nullable StorageException fencedError() {
       Identity now = identity();
       now.requireFounded();

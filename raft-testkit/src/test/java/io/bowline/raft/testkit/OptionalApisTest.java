@@ -13,9 +13,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that JUnit and jqwik are optional dependencies, needed only by their integration packages.
- */
+/// Tests that JUnit and jqwik are optional dependencies, needed only by their integration packages.
 @Tag("slow")
 class OptionalApisTest {
   private static final String FOR_JUNIT = "io.bowline.raft.testkit.junit..";
@@ -50,10 +48,8 @@ class OptionalApisTest {
         .check(SHIPPED);
   }
 
-  /**
-   * Only the integration packages may use JUnit or jqwik, even indirectly, so that all other
-   * classes load without them.
-   */
+  /// Only the integration packages may use JUnit or jqwik, even indirectly, so that all other
+  /// classes load without them.
   @Test
   void noOtherPackageDependsOnIntegrationPackages() {
     noClasses()

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Pastes the source code from a failure's report into a test, which must fail at the same step. */
+/// Pastes the source code from a failure's report into a test, which must fail at the same step.
 @Tag("slow")
 class PrintedPlanTest {
   private static final String PASTED =
@@ -45,7 +45,7 @@ class PrintedPlanTest {
 
   @TempDir Path directory;
 
-  /** Fails at the very end, so that any difference between two runs changes the step. */
+  /// Fails at the very end, so that any difference between two runs changes the step.
   private static Application<?, ?> failingService() {
     return ServiceUnderTest.of(DiaryStateMachine::new, Codec.utf8(), Codec.utf8())
         .asking(_ -> "note")

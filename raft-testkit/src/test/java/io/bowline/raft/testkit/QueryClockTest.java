@@ -16,7 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 
-/** Tests which time a query sees in a run whose model knows the time. */
+/// Tests which time a query sees in a run whose model knows the time.
 class QueryClockTest {
   private static final RunPlan PLAN =
       RunPlan.of(1).withNodes(3).withClients(2).withLength(Duration.ofSeconds(20));
@@ -28,10 +28,10 @@ class QueryClockTest {
   private static final QueryType<Optional<Void>, Long> UNCHECKED =
       QueryType.of("unchecked", Codec.none(), Codec.int64());
 
-  /** The number of times that {@link #UNCHECKED} has seen a time after that of the last command. */
+  /// The number of times that [#UNCHECKED] has seen a time after that of the last command.
   private final AtomicLong estimates = new AtomicLong();
 
-  /** Answers every command and query with the time that it sees. */
+  /// Answers every command and query with the time that it sees.
   private final class Clock implements QueryableStateMachine<Long, Long> {
     private LongSupplier clock = () -> 0;
     private long lastTime;

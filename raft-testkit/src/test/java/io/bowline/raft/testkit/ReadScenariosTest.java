@@ -21,10 +21,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests each read mode when the leader is unreachable or has crashed. The election timeout is one
- * second.
- */
+/// Tests each read mode when the leader is unreachable or has crashed. The election timeout is one
+/// second.
 class ReadScenariosTest {
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
 
@@ -71,10 +69,8 @@ class ReadScenariosTest {
     cluster.letPass(ELECTION_TIMEOUT);
   }
 
-  /**
-   * A follower cut off from its leader must refuse reads that need fresher data than it has
-   * (compare the bug KAFKA-20514).
-   */
+  /// A follower cut off from its leader must refuse reads that need fresher data than it has
+  /// (compare the bug KAFKA-20514).
   @Test
   void partitionedFollowerServesOnlyReadsThatTolerateItsStaleness() {
     Outcome.Committed<String> rain = write("rain");
@@ -129,7 +125,7 @@ class ReadScenariosTest {
     assertRefused(followerNode().read("").join(), Refusal.NotLeader.class);
   }
 
-  /** A client would retry here for as long as the node reports overload. */
+  /// A client would retry here for as long as the node reports overload.
   @Test
   void followerAtCapacitySendsReadsElsewhereWhileItIsNotServing() {
     write("rain");
@@ -140,7 +136,7 @@ class ReadScenariosTest {
     assertRefused(followerNode().read("").join(), Refusal.NotLeader.class);
   }
 
-  /** Such a replica is unready only so that an orchestrator stops no other node. */
+  /// Such a replica is unready only so that an orchestrator stops no other node.
   @Test
   void learnerWhoseLostPredecessorStillVotesReportsOverload() {
     Outcome.Committed<String> rain = write("rain");
@@ -157,7 +153,7 @@ class ReadScenariosTest {
     assertRefused(readAtFollowerUntilRefused(), Refusal.Overloaded.class);
   }
 
-  /** No leader answers a removed replica, and its client tries no other member while it waits. */
+  /// No leader answers a removed replica, and its client tries no other member while it waits.
   @Test
   void removedReplicaRefusesItsWaitingReadsAtOnce() {
     Outcome.Committed<String> rain = write("rain");

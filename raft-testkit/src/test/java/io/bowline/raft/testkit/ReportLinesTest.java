@@ -13,7 +13,7 @@ import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Tests the lines that say whose failure it is, and how to repeat it. */
+/// Tests the lines that say whose failure it is, and how to repeat it.
 class ReportLinesTest {
   private static SimulationFailure failure(String check) {
     return new Simulation(1).failure(check, "details");

@@ -13,7 +13,7 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests that faults which starve nodes of bandwidth or disk take effect, and end on healing. */
+/// Tests that faults which starve nodes of bandwidth or disk take effect, and end on healing.
 class ResourceFaultTest {
   private static final String LARGE_COMMAND = "x".repeat(100_000);
 

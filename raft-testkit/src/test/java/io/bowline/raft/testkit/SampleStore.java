@@ -17,10 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
-/**
- * A store for testing the testkit. The command {@code a7} sets key a to 7 and returns the old
- * value.
- */
+/// A store for testing the testkit. The command `a7` sets key a to 7 and returns the old value.
 class SampleStore implements StateMachine<String, String>, Snapshottable {
   enum Bug {
     NONE,
@@ -40,17 +37,15 @@ class SampleStore implements StateMachine<String, String>, Snapshottable {
   final Bug bug;
   final Map<String, String> values = new TreeMap<>();
 
-  /** The input of the current restore, like a file that it is first copied to. */
+  /// The input of the current restore, like a file that it is first copied to.
   private final ByteArrayOutputStream staged = new ByteArrayOutputStream();
 
   SampleStore(Bug bug) {
     this.bug = bug;
   }
 
-  /**
-   * Returns the store as a service with neither a reply model nor a state hash, so that only the
-   * simulator's built-in checks can find a bug.
-   */
+  /// Returns the store as a service with neither a reply model nor a state hash, so that only the
+  /// simulator's built-in checks can find a bug.
   static <M extends SampleStore> ServiceUnderTest<String, String, M> service(
       Supplier<M> machine, int keys) {
     return ServiceUnderTest.<String, String, M>of(machine, Codec.utf8(), Codec.utf8())
@@ -58,7 +53,7 @@ class SampleStore implements StateMachine<String, String>, Snapshottable {
         .querying(random -> Character.toString('a' + random.nextInt(keys)));
   }
 
-  /** Returns the store as a service with a state hash and one sequential model for all keys. */
+  /// Returns the store as a service with a state hash and one sequential model for all keys.
   static <M extends SampleStore> ServiceUnderTest<String, String, M> modelled(
       Supplier<M> machine, int keys) {
     return service(machine, keys)
@@ -124,10 +119,8 @@ class SampleStore implements StateMachine<String, String>, Snapshottable {
     }
   }
 
-  /**
-   * A store that persists its own state, but only after every third batch of commands, so a crash
-   * loses the batches since then.
-   */
+  /// A store that persists its own state, but only after every third batch of commands, so a crash
+  /// loses the batches since then.
   static final class Durable extends SampleStore implements DurableState {
     private final Map<byte[], StateRecord> records = new TreeMap<>(Arrays::compare);
     private Map<String, String> committedValues = Map.of();

@@ -19,10 +19,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests that the simulator exercises the snapshot and persistence methods of a user's state
- * machine. Use {@code -Dbowline.seeds} to run more seeds.
- */
+/// Tests that the simulator exercises the snapshot and persistence methods of a user's state
+/// machine. Use `-Dbowline.seeds` to run more seeds.
 class ServiceStateSimTest {
   @SimTest(seeds = 2)
   void simulationPassesForBugFreeStoreWithOneKey(SimCluster cluster) {
@@ -46,10 +44,8 @@ class ServiceStateSimTest {
     assertThat(report.stateCalls().roundTrips()).isPositive();
   }
 
-  /**
-   * Simulates the service with the seeds and settings of a default {@link SimTest}, and returns the
-   * name of the first check that fails.
-   */
+  /// Simulates the service with the seeds and settings of a default [SimTest], and returns the name
+  /// of the first check that fails.
   private static String firstFailedCheck(Application<?, ?> service) {
     for (long seed = 1; seed <= 20; seed++) {
       SimulationFailure failure =

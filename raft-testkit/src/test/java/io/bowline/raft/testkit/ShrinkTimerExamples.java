@@ -17,10 +17,8 @@ import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/**
- * Deliberately failing tests that {@link ShrinkTimerTest} runs. The class name keeps the build from
- * running them directly.
- */
+/// Deliberately failing tests that [ShrinkTimerTest] runs. The class name keeps the build from
+/// running them directly.
 final class ShrinkTimerExamples {
   static final RunPlan PLAN =
       RunPlan.of(1)
@@ -29,10 +27,10 @@ final class ShrinkTimerExamples {
           .withLength(Duration.ofSeconds(2))
           .withSchedule(FaultSchedule.none());
 
-  /** The timers that ran while a state machine received the second command without the first. */
+  /// The timers that ran while a state machine received the second command without the first.
   static final Set<Thread> TIMERS = ConcurrentHashMap.newKeySet();
 
-  /** Fails its model at the second command. It can hang if the first is missing. */
+  /// Fails its model at the second command. It can hang if the first is missing.
   static Application<Long, Long> service(boolean hangs) {
     class NeedsFirst implements StateMachine<Long, Long> {
       private boolean hasFirst;
@@ -74,7 +72,7 @@ final class ShrinkTimerExamples {
     }
   }
 
-  /** Its first replay outlasts jqwik's limit for shrinking, and the property itself. */
+  /// Its first replay outlasts jqwik's limit for shrinking, and the property itself.
   static class SlowlyShrinkingProperty {
     static final AtomicInteger TRIES = new AtomicInteger();
     static final CountDownLatch PROPERTY_ENDED = new CountDownLatch(1);

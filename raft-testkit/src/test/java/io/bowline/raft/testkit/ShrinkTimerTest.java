@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests what happens if the search for a shorter failure takes long, or hangs. */
+/// Tests what happens if the search for a shorter failure takes long, or hangs.
 class ShrinkTimerTest {
   @BeforeEach
   void forgetTimers() {

@@ -24,7 +24,7 @@ import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a {@link SimTest} reports which faults its runs had. */
+/// Tests that a [SimTest] reports which faults its runs had.
 class SimTestSummaryTest {
   private static final String WARNING = "RAN WITHOUT RANDOM FAULTS";
 
@@ -32,7 +32,7 @@ class SimTestSummaryTest {
     cluster.run(SampleStore.service(() -> new SampleStore(Bug.NONE), 1));
   }
 
-  /** Runs the class, which must pass, and returns its standard output and standard error. */
+  /// Runs the class, which must pass, and returns its standard output and standard error.
   private static String outputOf(Class<?> sample) {
     return outputOf(sample, Map.of());
   }
@@ -84,10 +84,10 @@ class SimTestSummaryTest {
             .map(name -> CommandType.of(name, Codec.int64(), Codec.int64()))
             .toList();
 
-    /** The acknowledged commands of all seeds. */
+    /// The acknowledged commands of all seeds.
     static final List<String> SENT = new ArrayList<>();
 
-    /** Rejects each command whose request is 0. */
+    /// Rejects each command whose request is 0.
     private static final class RejectsZero implements QueryableStateMachine<Command, Reply> {
       @Override
       public void apply(CommittedBatch<Command, Reply> batch) {

@@ -11,7 +11,7 @@ import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Tests the scripted cluster API: its determinism, usage errors and automatic invariant checks. */
+/// Tests the scripted cluster API: its determinism, usage errors and automatic invariant checks.
 class SimulatedClusterTest {
   private final SimulatedCluster cluster = SimulatedCluster.of(3);
 
@@ -47,7 +47,7 @@ class SimulatedClusterTest {
         .hasMessageContaining("STATE_MACHINE_EQUALITY");
   }
 
-  /** A nondeterministic state machine whose replies include a number that differs on each node. */
+  /// A nondeterministic state machine whose replies include a number that differs on each node.
   private record Numbered(int number) implements StateMachine<String, String> {
     @Override
     public void apply(CommittedBatch<String, String> batch) {

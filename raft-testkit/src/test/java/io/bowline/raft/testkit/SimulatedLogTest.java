@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests the routing of log output from simulated nodes. */
+/// Tests the routing of log output from simulated nodes.
 class SimulatedLogTest {
   @Test
   void nodesLogToTraceInsteadOfProcessLogger() {

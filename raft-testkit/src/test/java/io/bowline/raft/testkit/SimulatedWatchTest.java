@@ -21,12 +21,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Tests typed queries, views and watches of a user's service in the simulator. */
+/// Tests typed queries, views and watches of a user's service in the simulator.
 class SimulatedWatchTest {
   private static final Duration WAIT = Duration.ofMinutes(5);
   private static final Duration SECOND = Duration.ofSeconds(1);
 
-  /** Takes {@code "KEY SEEN"}, and returns the key's count. Ready once that exceeds SEEN. */
+  /// Takes `"KEY SEEN"`, and returns the key's count. Ready once that exceeds SEEN.
   private static final QueryType<String, Long> CHANGED =
       QueryType.of("changed", Codec.utf8(), Codec.int64())
           .waitingOn(
@@ -48,7 +48,7 @@ class SimulatedWatchTest {
     public void close() {}
   }
 
-  /** Counts the commands for each one-letter key. */
+  /// Counts the commands for each one-letter key.
   private static final class Counters implements QueryableStateMachine<String, Long> {
     private final Map<String, Long> counts = new HashMap<>();
     private final Bug bug;
@@ -196,7 +196,7 @@ class SimulatedWatchTest {
     watches.forEach(watch -> assertThat(counters.outcomeOf(watch).orElseThrow()).isEqualTo(1));
   }
 
-  /** Lets the group quiesce, and counts the requests that the node then sends to its peers. */
+  /// Lets the group quiesce, and counts the requests that the node then sends to its peers.
   private long requestsWhileIdle(NodeId id) {
     SimulatedNode node = cluster.cluster().node(cluster.cluster().slot(id));
     cluster.letPass(SECOND.multipliedBy(5));

@@ -29,7 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests that the round trip of a snapshot names common mistakes, and accepts correct code. */
+/// Tests that the round trip of a snapshot names common mistakes, and accepts correct code.
 class SnapshotRoundTripTest {
   enum Variant {
     READ_FULLY,
@@ -45,14 +45,14 @@ class SnapshotRoundTripTest {
     SUM_SURVIVES_RESTORE
   }
 
-  /** A counter that keeps a list of its amounts, and caches their sum for queries. */
+  /// A counter that keeps a list of its amounts, and caches their sum for queries.
   static final class ListCounter implements StateMachine<Long, Long>, Snapshottable {
     private final Variant variant;
     private List<Long> amounts = new ArrayList<>();
     private final List<Long> viewOfFirstList = Collections.unmodifiableList(amounts);
     private @Nullable Long cachedTotal;
 
-    /** The sum that one variant saves instead of the list. A restore wrongly adds to it. */
+    /// The sum that one variant saves instead of the list. A restore wrongly adds to it.
     private long sum;
 
     ListCounter(Variant variant) {
@@ -135,7 +135,7 @@ class SnapshotRoundTripTest {
     }
   }
 
-  /** Returns the number of round trips after the given number of writes and one query. */
+  /// Returns the number of round trips after the given number of writes and one query.
   private static long roundTrips(Variant variant, int writes) {
     SimulatedCluster cluster = SimulatedCluster.of(1);
     var counter = cluster.serve(() -> new ListCounter(variant), Codec.int64(), Codec.int64());
@@ -179,7 +179,7 @@ class SnapshotRoundTripTest {
         .hasMessageContainingAll("SNAPSHOT_IS_STATE", remedy);
   }
 
-  /** The run ends at the node's wrong reply, before the round trip is due. */
+  /// The run ends at the node's wrong reply, before the round trip is due.
   @Test
   @Tag("slow")
   void wrongReplyAfterRestartNamesTheMistake() {

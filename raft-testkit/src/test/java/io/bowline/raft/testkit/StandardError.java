@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 
-/** Captures the warnings that the testkit prints. */
+/// Captures the warnings that the testkit prints.
 public final class StandardError {
   private StandardError() {}
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests that a user's service runs on the storage layout that the test chooses. */
+/// Tests that a user's service runs on the storage layout that the test chooses.
 class StorageLayoutSimTest {
   private static final Application<String, String> DIARY =
       ServiceUnderTest.of(DiaryStateMachine::new, Codec.utf8(), Codec.utf8()).asking(_ -> "rain");
@@ -40,10 +40,8 @@ class StorageLayoutSimTest {
         .isEqualTo(layout == StorageLayout.GROUP_DIRECTORY);
   }
 
-  /**
-   * A group directory writes a block in pieces of 1 MiB. The later pieces can look like
-   * preallocation or a segment footer.
-   */
+  /// A group directory writes a block in pieces of 1 MiB. The later pieces can look like
+  /// preallocation or a segment footer.
   @ParameterizedTest
   @EnumSource
   void largeCommandIsDurableWhateverItsBytes(StorageLayout layout) {

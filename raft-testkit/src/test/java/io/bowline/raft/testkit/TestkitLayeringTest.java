@@ -12,11 +12,11 @@ import io.bowline.raft.testkit.checks.safety.CheckerFixture;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests that no testkit package depends on a package in a higher layer. */
+/// Tests that no testkit package depends on a package in a higher layer.
 class TestkitLayeringTest {
   private static final String TESTKIT = "io.bowline.raft.testkit";
 
-  /** The layers, lowest first. The empty name is the top-level package. */
+  /// The layers, lowest first. The empty name is the top-level package.
   private static final List<String> LAYERS =
       List.of(
           "tcp",
@@ -50,7 +50,7 @@ class TestkitLayeringTest {
           "junit",
           "junit.conformance");
 
-  /** Returns the index of the class's layer, or -1 for a class outside the testkit. */
+  /// Returns the index of the class's layer, or -1 for a class outside the testkit.
   private static int layerIndex(JavaClass c) {
     String name = c.getPackageName();
     if (!name.equals(TESTKIT) && !name.startsWith(TESTKIT + ".")) {
@@ -74,10 +74,8 @@ class TestkitLayeringTest {
     LAYERS.forEach(layer -> noUpwardDependencies(layer).check(ArchitectureTest.TESTKIT));
   }
 
-  /**
-   * Proves that the layering rule detects violations, using a test helper in the package {@code
-   * checks.safety} that depends on the higher package {@code cluster.settings}.
-   */
+  /// Proves that the layering rule detects violations, using a test helper in the package
+  /// `checks.safety` that depends on the higher package `cluster.settings`.
   @Test
   void detectsUpwardDependency() {
     JavaClasses helper = new ClassFileImporter().importClasses(CheckerFixture.class);

@@ -12,7 +12,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests that schedules, plans and histories mean the same however they were typed. */
+/// Tests that schedules, plans and histories mean the same however they were typed.
 class TextFormatsTest {
   private static final String SCHEDULE =
       """

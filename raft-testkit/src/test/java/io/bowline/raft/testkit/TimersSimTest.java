@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Runs a user's service with timers and a leader task in the simulator. */
+/// Runs a user's service with timers and a leader task in the simulator.
 class TimersSimTest {
   private static final RunPlan SHORT_RUN =
       RunPlan.of(1)
@@ -46,7 +46,7 @@ class TimersSimTest {
           .withLength(Duration.ofSeconds(3))
           .withSchedule(FaultSchedule.none());
 
-  /** A number takes a lease for that many milliseconds. Every reply counts the leases held. */
+  /// A number takes a lease for that many milliseconds. Every reply counts the leases held.
   private static class Leases implements TimedStateMachine<String, Long> {
     final TimerMap<Long> leases = new TimerMap<>();
 
@@ -110,7 +110,7 @@ class TimersSimTest {
     }
   }
 
-  /** The model of {@link Leases}. */
+  /// The model of [Leases].
   private record Deadlines(long now, List<Long> pending) {
     Deadlines at(long nanos) {
       return new Deadlines(nanos, pending.stream().filter(deadline -> deadline > nanos).toList());
@@ -152,7 +152,7 @@ class TimersSimTest {
     return failure;
   }
 
-  /** Proposes without end, as a publisher would. */
+  /// Proposes without end, as a publisher would.
   private static void report(Leadership<String, Long> lead) {
     var _ =
         lead.propose("report")
@@ -183,7 +183,7 @@ class TimersSimTest {
     }
   }
 
-  /** Run by the next test. */
+  /// Run by the next test.
   static class DelayTests {
     @SimTest(
         seeds = 2,
@@ -219,7 +219,7 @@ class TimersSimTest {
         .doesNotContain("shortDelay");
   }
 
-  /** Run by the next test. */
+  /// Run by the next test.
   static class DelayProperties {
     private static void run(long seed, String delayMillis) {
       // With only a few calls, a seed can spend them all before the first election.
@@ -256,7 +256,7 @@ class TimersSimTest {
         .doesNotContain("shortDelay");
   }
 
-  /** With twenty seeds, some would search for a linearization, which has no times. */
+  /// With twenty seeds, some would search for a linearization, which has no times.
   @Tag("slow")
   @SimTest(nodes = 3, clients = 2, operations = 300)
   void timedModelAcceptsACorrectService(SimCluster cluster) {

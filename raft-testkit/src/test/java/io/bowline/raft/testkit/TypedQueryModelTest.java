@@ -35,7 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests the comparison of typed queries with a model, and with a restored snapshot. */
+/// Tests the comparison of typed queries with a model, and with a restored snapshot.
 class TypedQueryModelTest {
   private static final QueryType<Long, Long> TIMES =
       QueryType.of("times", Codec.int64(), Codec.int64());
@@ -55,7 +55,7 @@ class TypedQueryModelTest {
     CACHE_SURVIVES_RESTORE
   }
 
-  /** Echoes its commands, so that only the typed queries reveal their sum. */
+  /// Echoes its commands, so that only the typed queries reveal their sum.
   private static final class Sum implements QueryableStateMachine<Long, Long>, Snapshottable {
     private final Bug bug;
     private final Map<Long, Long> cache = new HashMap<>();

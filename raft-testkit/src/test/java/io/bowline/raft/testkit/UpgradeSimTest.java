@@ -31,13 +31,13 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** Upgrades a user's service from application level 1 to 2. */
+/// Upgrades a user's service from application level 1 to 2.
 class UpgradeSimTest {
   private static final MemberChange RAISE = new MemberChange.RaiseApplicationLevel(2);
 
   private record Add(long count) {}
 
-  /** Level 1 knows only the command "+", and level 2 adds "+N". */
+  /// Level 1 knows only the command "+", and level 2 adds "+N".
   private static final Codec<String> COMMANDS_V1 =
       Codec.of(text -> text.getBytes(UTF_8), bytes -> requirePlus(UTF_8.decode(bytes).toString()));
 
@@ -57,7 +57,7 @@ class UpgradeSimTest {
     return text;
   }
 
-  /** A database with one number. It counts its commands, which shows whether it replays the log. */
+  /// A database with one number. It counts its commands, which shows whether it replays the log.
   private abstract static class Total<C> implements StateMachine<C, Long>, DurableState {
     private final Map<String, StateRecord> records = new TreeMap<>();
     private long total;
@@ -204,7 +204,7 @@ class UpgradeSimTest {
         .hasMessageContaining("MODEL");
   }
 
-  /** Run by the next test. */
+  /// Run by the next test.
   static class ReleaseTests {
     @SimTest(seeds = 1, nodes = 1, clients = 1, seconds = 1)
     void lacksOption(SimCluster cluster) {

@@ -23,9 +23,9 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests the simulator with a user-supplied state machine. */
+/// Tests the simulator with a user-supplied state machine.
 class UserApplicationSimTest {
-  /** A test state machine with two accounts, whose commands move money from one to the other. */
+  /// A test state machine with two accounts, whose commands move money from one to the other.
   private static class Bank implements StateMachine<Long, Long> {
     private long left;
     private long right;

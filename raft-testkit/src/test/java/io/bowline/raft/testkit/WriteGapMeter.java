@@ -3,7 +3,7 @@ package io.bowline.raft.testkit;
 import io.bowline.raft.testkit.engine.Simulation;
 import java.time.Duration;
 
-/** Measures write unavailability by writing continuously through the client. */
+/// Measures write unavailability by writing continuously through the client.
 final class WriteGapMeter {
   private static final Duration PAUSE = Duration.ofMillis(2);
 
@@ -15,10 +15,8 @@ final class WriteGapMeter {
     this.diary = diary;
   }
 
-  /**
-   * Writes for the given time and returns the longest gap between acknowledgements. Every write
-   * must succeed.
-   */
+  /// Writes for the given time and returns the longest gap between acknowledgements. Every write
+  /// must succeed.
   Duration longestGapIn(Duration time) {
     Simulation simulation = cluster.cluster().simulation();
     long end = simulation.now() + time.toNanos();

@@ -12,31 +12,29 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Holds the calls that wait for a client's in-flight limits, and admits them in arrival order.
- *
- * <p>By default, only blocking calls wait. The client loop refuses them after a tenth of their
- * timeout, so that a burst passes and an overload is still reported early.
- *
- * <p>With {@code waitForCapacity}, all calls wait, and the loop needs no timer for them. All calls
- * have the same timeout and none overtakes a waiting call, so the calls that hold the capacity end
- * before a waiting call's deadline. Closing the client empties the queue in the same way.
- *
- * <p>An application thread blocks while its call waits, so it adds at most one call. A callback of
- * any client must not block, so calls from callbacks are bounded by a second limit of the same
- * size.
- *
- * <p>Thread-safe. It has no lock, because the loop would queue for it among thousands of threads.
- */
+/// Holds the calls that wait for a client's in-flight limits, and admits them in arrival order.
+///
+/// By default, only blocking calls wait. The client loop refuses them after a tenth of their
+/// timeout, so that a burst passes and an overload is still reported early.
+///
+/// With `waitForCapacity`, all calls wait, and the loop needs no timer for them. All calls have the
+/// same timeout and none overtakes a waiting call, so the calls that hold the capacity end before a
+/// waiting call's deadline. Closing the client empties the queue in the same way.
+///
+/// An application thread blocks while its call waits, so it adds at most one call. A callback of
+/// any client must not block, so calls from callbacks are bounded by a second limit of the same
+/// size.
+///
+/// Thread-safe. It has no lock, because the loop would queue for it among thousands of threads.
 final class CapacityWaitQueue {
   private final ClientLimits limits;
   private final InFlightLimiter inFlight;
   private final InFlightLimiter fromCallbacks;
 
-  /** Hands an admitted call to the client loop without running the loop. */
+  /// Hands an admitted call to the client loop without running the loop.
   private final Consumer<PendingCall> mailbox;
 
-  /** Makes the client loop call {@link #admitWaiting}. */
+  /// Makes the client loop call [#admitWaiting].
   private final Runnable wakeLoop;
 
   private final AtomicLong arrivals = new AtomicLong();
@@ -54,18 +52,16 @@ final class CapacityWaitQueue {
     this.wakeLoop = wakeLoop;
   }
 
-  /** Reserves capacity and returns null, or returns the refusal if the call would have to wait. */
+  /// Reserves capacity and returns null, or returns the refusal if the call would have to wait.
   @Nullable Refusal tryAcquire(int length) {
     Waiter first = first();
     return first == null ? inFlight.tryAcquire(length) : first.full;
   }
 
-  /**
-   * Queues a call for which {@link #tryAcquire} returned {@code full}. If an application thread
-   * asks for a future, this method blocks it until the call is admitted, interrupted or overdue.
-   *
-   * @return an action that withdraws the call if it is still waiting
-   */
+  /// Queues a call for which [#tryAcquire] returned `full`. If an application thread asks for a
+  /// future, this method blocks it until the call is admitted, interrupted or overdue.
+  ///
+  /// @return an action that withdraws the call if it is still waiting
   Runnable add(PendingCall call, Refusal full, long nowNanos) {
     boolean isFromCallback = !call.blocking && CompletionDispatcher.isInCallback();
     Refusal tooMany = isFromCallback ? fromCallbacks.tryAcquire(call.payload.length()) : null;
@@ -82,12 +78,10 @@ final class CapacityWaitQueue {
     return waiter::withdraw;
   }
 
-  /**
-   * Admits the waiting calls that fit now, and refuses those that have waited for too long. Called
-   * only by the client loop.
-   *
-   * @return whether a call was admitted
-   */
+  /// Admits the waiting calls that fit now, and refuses those that have waited for too long. Called
+  /// only by the client loop.
+  ///
+  /// @return whether a call was admitted
   boolean admitWaiting(long nowNanos) {
     boolean hasAdmitted = false;
     for (Waiter first = first(); first != null; first = first()) {
@@ -115,7 +109,7 @@ final class CapacityWaitQueue {
     return hasAdmitted;
   }
 
-  /** Returns the time until a waiting call must be refused, or {@code Long.MAX_VALUE}. */
+  /// Returns the time until a waiting call must be refused, or `Long.MAX_VALUE`.
   long untilRefusalNanos(long nowNanos) {
     Waiter first = first();
     return first == null ? Long.MAX_VALUE : first.untilRefusalNanos(nowNanos);
@@ -151,7 +145,7 @@ final class CapacityWaitQueue {
           : Math.max(0, sinceNanos + limits.timeoutNanos() / 10 - nowNanos);
     }
 
-    /** Returns true only once. The thread that receives true decides the fate of the call. */
+    /// Returns true only once. The thread that receives true decides the fate of the call.
     boolean endWait() {
       return waitEnded.complete(true);
     }
@@ -165,7 +159,7 @@ final class CapacityWaitQueue {
       return true;
     }
 
-    /** Blocks until admission. The timeout or an interrupt, which stays set, refuses the call. */
+    /// Blocks until admission. The timeout or an interrupt, which stays set, refuses the call.
     void awaitAdmission(long timeoutNanos) {
       try {
         waitEnded.get(timeoutNanos, TimeUnit.NANOSECONDS);

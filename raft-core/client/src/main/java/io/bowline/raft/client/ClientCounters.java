@@ -3,10 +3,8 @@ package io.bowline.raft.client;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The counters for {@link RaftClient#stats}. The client loop updates them once per batch; any
- * thread may read them.
- */
+/// The counters for [RaftClient#stats]. The client loop updates them once per batch; any thread may
+/// read them.
 final class ClientCounters {
   final AtomicLong attempts = new AtomicLong();
   final AtomicLong retries = new AtomicLong();
@@ -15,7 +13,7 @@ final class ClientCounters {
   final AtomicLong sessions = new AtomicLong();
   private volatile @Nullable String leader;
 
-  /** See {@link RaftClient#isGroupReplaced}. */
+  /// See [RaftClient#isGroupReplaced].
   private volatile boolean groupReplaced;
 
   void recordLeader(String address) {

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A client's validated settings. Times are in nanoseconds. */
+/// A client's validated settings. Times are in nanoseconds.
 record ClientLimits(
     GroupId group,
     @Nullable ClusterId cluster,

@@ -12,54 +12,47 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The client's event loop. It has no thread of its own and runs on whichever thread posts an event.
- *
- * <p>One thread runs the loop at a time; other threads enqueue their events and return. A single
- * request is therefore sent on the caller's thread, and events that arrive during an iteration are
- * batched into the next one. Callbacks start only after the thread has left the loop, so they
- * cannot hold it up.
- */
+/// The client's event loop. It has no thread of its own and runs on whichever thread posts an
+/// event.
+///
+/// One thread runs the loop at a time; other threads enqueue their events and return. A single
+/// request is therefore sent on the caller's thread, and events that arrive during an iteration are
+/// batched into the next one. Callbacks start only after the thread has left the loop, so they
+/// cannot hold it up.
 final class ClientLoop {
   private static final GuardedLogger LOG = GuardedLogger.of(ClientLoop.class);
 
-  /**
-   * A thread that posts an event runs the event loop itself for at most this many iterations. It
-   * then hands the remaining work to the executor, so that other threads' events cannot keep it
-   * busy forever.
-   */
+  /// A thread that posts an event runs the event loop itself for at most this many iterations. It
+  /// then hands the remaining work to the executor, so that other threads' events cannot keep it
+  /// busy forever.
   private static final int MAX_INLINE_ITERATIONS = 16;
 
   private final ClientEnvironment environment;
   private final ClientTransport transport;
   private final @Nullable ClusterId cluster;
 
-  /**
-   * The first dispatcher sends requests to the leader. If {@code readFrom} is set, a second one
-   * sends the reads that any member can serve. Both share the limits on in-flight requests.
-   */
+  /// The first dispatcher sends requests to the leader. If `readFrom` is set, a second one sends
+  /// the reads that any member can serve. Both share the limits on in-flight requests.
   private final RequestDispatcher[] dispatchers;
 
   private final CompletionDispatcher completions;
   private final ConcurrentLinkedQueue<Runnable> mailbox = new ConcurrentLinkedQueue<>();
   private final AtomicInteger signals = new AtomicInteger();
 
-  /**
-   * Cancels the loop's single timer, which fires no later than the next deadline. Accessed only by
-   * the thread running the loop.
-   */
+  /// Cancels the loop's single timer, which fires no later than the next deadline. Accessed only by
+  /// the thread running the loop.
   private @Nullable Runnable cancelTimer;
 
   private long timerNanos;
 
-  /** Runs once, after the client and all its connections have closed. */
+  /// Runs once, after the client and all its connections have closed.
   private final Runnable onTermination;
 
   private final CapacityWaitQueue waiting;
 
   private boolean terminated;
 
-  /** The error that closed the client, or null. */
+  /// The error that closed the client, or null.
   private volatile @Nullable Throwable abortCause;
 
   ClientLoop(
@@ -103,11 +96,9 @@ final class ClientLoop {
     return abortCause;
   }
 
-  /**
-   * Called before blocking on the outcome of a call. Throws if this thread is running one of the
-   * client's callbacks: outcomes are delivered one at a time, so the callback would hold up the
-   * outcome that it is waiting for.
-   */
+  /// Called before blocking on the outcome of a call. Throws if this thread is running one of the
+  /// client's callbacks: outcomes are delivered one at a time, so the callback would hold up the
+  /// outcome that it is waiting for.
   void refuseWaitInCallback() {
     if (completions.isDelivering()) {
       throw new IllegalStateException(
@@ -116,11 +107,9 @@ final class ClientLoop {
     }
   }
 
-  /**
-   * Throws {@code StackOverflowError} now if the calling thread has too little stack left to run
-   * the event loop, so that it cannot overflow halfway through an update. Calls from callbacks skip
-   * the check, because they only enqueue events and do not run the loop.
-   */
+  /// Throws `StackOverflowError` now if the calling thread has too little stack left to run the
+  /// event loop, so that it cannot overflow halfway through an update. Calls from callbacks skip
+  /// the check, because they only enqueue events and do not run the loop.
   void requireStack() {
     if (!completions.defersSubmissions()) {
       StackSpaceProbe.require();
@@ -131,7 +120,7 @@ final class ClientLoop {
     return waiting;
   }
 
-  /** Starts a call, for which the caller must have reserved {@link #capacity}. */
+  /// Starts a call, for which the caller must have reserved [#capacity].
   void submit(PendingCall call) {
     enqueue(call);
     signalUnlessDeferred(false);
@@ -263,7 +252,7 @@ final class ClientLoop {
     scheduleTimer(now, wait);
   }
 
-  /** Closes the client after a bug in it or in the transport, so that no caller waits forever. */
+  /// Closes the client after a bug in it or in the transport, so that no caller waits forever.
   private void abort(Throwable failure) {
     if (abortCause == null) {
       abortCause = failure;
@@ -319,7 +308,7 @@ final class ClientLoop {
     }
   }
 
-  /** Runs on transport threads, and passes one connection's events to the loop. */
+  /// Runs on transport threads, and passes one connection's events to the loop.
   private final class Listener implements ClientTransport.Listener {
     private final RequestDispatcher owner;
     private final NodeConnection link;

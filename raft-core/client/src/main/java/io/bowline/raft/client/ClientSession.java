@@ -8,15 +8,13 @@ import io.bowline.raft.protocol.SessionHeader;
 import io.bowline.raft.protocol.SessionKey;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The client's side of a session: assigns sequence numbers to commands and tracks the unanswered
- * ones. Owned by the client loop.
- */
+/// The client's side of a session: assigns sequence numbers to commands and tracks the unanswered
+/// ones. Owned by the client loop.
 final class ClientSession {
-  /** The window grows slowly, because the refusals that find its limit again cost log entries. */
+  /// The window grows slowly, because the refusals that find its limit again cost log entries.
   private static final double WINDOW_GROWTH_PER_COMMAND = 1 / 8.0;
 
-  /** About how many replies count towards {@link #meanReplyBytes}. */
+  /// About how many replies count towards [#meanReplyBytes].
   private static final int RECENT_REPLIES = 8;
 
   private final long id;
@@ -24,13 +22,11 @@ final class ClientSession {
   private final int maxWindow;
   private final RingBuffer<Payload> unanswered = new RingBuffer<>();
 
-  /**
-   * How far the highest sequence number may be ahead of the lowest unanswered one. Invariant:
-   * {@code 1 <= window <= maxWindow}.
-   */
+  /// How far the highest sequence number may be ahead of the lowest unanswered one. Invariant: `1
+  /// <= window <= maxWindow`.
   private double window;
 
-  /** The session's share of the reply cache, or 0 unless that has narrowed the window. */
+  /// The session's share of the reply cache, or 0 unless that has narrowed the window.
   private long cacheBytes;
 
   private double meanReplyBytes;
@@ -58,12 +54,12 @@ final class ClientSession {
     return sequence == unanswered.next() - 1;
   }
 
-  /** Returns the sequence number for a new command. */
+  /// Returns the sequence number for a new command.
   long add(Payload command) {
     return unanswered.add(command);
   }
 
-  /** Removes an answered or abandoned command, so that the group may discard its cached reply. */
+  /// Removes an answered or abandoned command, so that the group may discard its cached reply.
   void remove(long sequence, @Nullable Outcome<Payload> outcome) {
     unanswered.remove(sequence);
     if (window < maxWindow && outcome instanceof Outcome.Committed<Payload> done) {
@@ -74,14 +70,14 @@ final class ClientSession {
     }
   }
 
-  /** Narrows the window to what the reply cache held, because each refusal costs a log entry. */
+  /// Narrows the window to what the reply cache held, because each refusal costs a log entry.
   void onReplyCacheFull(long sentAhead, Refusal.Overloaded full) {
     window = Math.min(window, (double) Math.max(1, sentAhead));
     cacheBytes = full.limit().equals(LimitNames.MAX_REPLY_BYTES) ? full.allowed() : 0;
     meanReplyBytes = cacheBytes / window;
   }
 
-  /** Restores the window of an idle client, whose next commands may have other replies. */
+  /// Restores the window of an idle client, whose next commands may have other replies.
   void resetWindow() {
     window = maxWindow;
   }

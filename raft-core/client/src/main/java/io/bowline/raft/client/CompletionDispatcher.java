@@ -17,31 +17,27 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Completes callers' futures on the callback executor, sequentially and in reply order. Requests
- * that the callbacks submit are sent as one batch after the last callback.
- *
- * <p>Completing a future runs application code: the executor, the reply codec and the callbacks.
- * The client loop never runs that code, and watches its progress:
- *
- * <ol>
- *   <li>A callback that runs longer than {@link #BLOCKED_CALLBACK_NANOS} keeps its thread, and
- *       another task delivers the remaining outcomes in order.
- *   <li>If an outcome is still undelivered after its deadline, spare threads deliver the queue
- *       concurrently. Their number doubles at each check.
- *   <li>If a reply codec is still running after the deadline, the call ends without its reply.
- * </ol>
- */
+/// Completes callers' futures on the callback executor, sequentially and in reply order. Requests
+/// that the callbacks submit are sent as one batch after the last callback.
+///
+/// Completing a future runs application code: the executor, the reply codec and the callbacks. The
+/// client loop never runs that code, and watches its progress:
+///
+/// 1. A callback that runs longer than [#BLOCKED_CALLBACK_NANOS] keeps its thread, and another task
+///    delivers the remaining outcomes in order.
+/// 2. If an outcome is still undelivered after its deadline, spare threads deliver the queue
+///    concurrently. Their number doubles at each check.
+/// 3. If a reply codec is still running after the deadline, the call ends without its reply.
 final class CompletionDispatcher {
-  /** How long a callback may delay later outcomes before another thread takes over. */
+  /// How long a callback may delay later outcomes before another thread takes over.
   static final long BLOCKED_CALLBACK_NANOS = 100_000_000;
 
-  /** The most threads that one client's callbacks can occupy. Beyond it, outcomes wait. */
+  /// The most threads that one client's callbacks can occupy. Beyond it, outcomes wait.
   private static final int MAX_THREADS = 2_048;
 
   private static final GuardedLogger LOG = GuardedLogger.of(CompletionDispatcher.class);
 
-  /** The dispatcher whose callbacks the current thread is running, if any. */
+  /// The dispatcher whose callbacks the current thread is running, if any.
   private static final ThreadLocal<@Nullable CompletionDispatcher> CURRENT = new ThreadLocal<>();
 
   private final Executor executor;
@@ -49,34 +45,28 @@ final class CompletionDispatcher {
   private final Runnable afterBatch;
   private final ConcurrentLinkedQueue<PendingCall> queue = new ConcurrentLinkedQueue<>();
 
-  /**
-   * Counts the unhandled notifications that outcomes were added to the queue. Raising it from 0
-   * creates a task that delivers them. That task subtracts the notifications that it has handled,
-   * and ends when the count is 0 again.
-   */
+  /// Counts the unhandled notifications that outcomes were added to the queue. Raising it from 0
+  /// creates a task that delivers them. That task subtracts the notifications that it has handled,
+  /// and ends when the count is 0 again.
   private final AtomicInteger signals = new AtomicInteger();
 
-  /** The owner, from its creation in the client loop until a thread outside the loop starts it. */
+  /// The owner, from its creation in the client loop until a thread outside the loop starts it.
   private final AtomicReference<@Nullable DeliveryTask> unstarted = new AtomicReference<>();
 
-  /** The unfinished tasks other than the owner: replaced owners, and tasks on spare threads. */
+  /// The unfinished tasks other than the owner: replaced owners, and tasks on spare threads.
   private final Set<DeliveryTask> extraTasks = ConcurrentHashMap.newKeySet();
 
   private volatile @Nullable Thread deliverer;
 
-  /**
-   * The task that delivers outcomes in order. If it gets stuck in an application callback, a new
-   * task replaces it under this object's lock.
-   */
+  /// The task that delivers outcomes in order. If it gets stuck in an application callback, a new
+  /// task replaces it under this object's lock.
   private volatile DeliveryTask owner = new DeliveryTask(false);
 
-  /** Number of completed futures. It stops increasing when a callback blocks. */
+  /// Number of completed futures. It stops increasing when a callback blocks.
   private final AtomicLong completed = new AtomicLong();
 
-  /**
-   * The value of {@link #completed} at the last check for a blocked callback. If the count stays at
-   * this value, delivery is stuck. Accessed only from the client's event loop.
-   */
+  /// The value of [#completed] at the last check for a blocked callback. If the count stays at this
+  /// value, delivery is stuck. Accessed only from the client's event loop.
   private long seenCompleted;
 
   private final LogThrottle stackThrottle = new LogThrottle(TimeUnit.MINUTES.toNanos(1));
@@ -92,25 +82,23 @@ final class CompletionDispatcher {
     this.afterBatch = afterBatch;
   }
 
-  /** Whether the current thread is running a callback of any client. */
+  /// Whether the current thread is running a callback of any client.
   static boolean isInCallback() {
     return CURRENT.get() != null;
   }
 
-  /** Whether the current thread is running one of this client's callbacks. */
+  /// Whether the current thread is running one of this client's callbacks.
   boolean isDelivering() {
     return defersSubmissions() || CURRENT.get() == this;
   }
 
-  /**
-   * Whether the current thread is the one that runs the application's callbacks. Requests that it
-   * submits are held back and sent as one batch after its last callback.
-   */
+  /// Whether the current thread is the one that runs the application's callbacks. Requests that it
+  /// submits are held back and sent as one batch after its last callback.
   boolean defersSubmissions() {
     return Thread.currentThread() == deliverer;
   }
 
-  /** Queues outcomes. Called by the client loop, whose thread then calls {@link #startDelivery}. */
+  /// Queues outcomes. Called by the client loop, whose thread then calls [#startDelivery].
   void add(List<PendingCall> ended, long nowNanos) {
     boolean queued = false;
     for (PendingCall call : ended) {
@@ -129,11 +117,9 @@ final class CompletionDispatcher {
     }
   }
 
-  /**
-   * Passes the queued outcomes to the callback executor, which may block or run them at once.
-   *
-   * @param mayBlock false if application code must not run on this thread
-   */
+  /// Passes the queued outcomes to the callback executor, which may block or run them at once.
+  ///
+  /// @param mayBlock false if application code must not run on this thread
   @SuppressWarnings("ReferenceEquality") // compares identities
   void startDelivery(boolean mayBlock) {
     DeliveryTask task = unstarted.get() == null ? null : unstarted.getAndSet(null);
@@ -162,11 +148,9 @@ final class CompletionDispatcher {
     }
   }
 
-  /**
-   * Moves delivery to other threads if it is blocked or late. Called only by the client loop.
-   *
-   * @return nanoseconds until the next check, or {@code Long.MAX_VALUE} if no delivery is pending
-   */
+  /// Moves delivery to other threads if it is blocked or late. Called only by the client loop.
+  ///
+  /// @return nanoseconds until the next check, or `Long.MAX_VALUE` if no delivery is pending
   long checkProgress(long nowNanos) {
     // Read the queue first. A task sets deliverer before it takes an outcome, so the opposite order
     // could miss a callback that starts between the two reads.
@@ -215,7 +199,7 @@ final class CompletionDispatcher {
             + " has not returned; continuing on another thread. Do not block in callbacks");
   }
 
-  /** Returns the stack of a blocked thread for the log, or null if one was logged recently. */
+  /// Returns the stack of a blocked thread for the log, or null if one was logged recently.
   private @Nullable Throwable stackOf(@Nullable Thread blocked, long nowNanos) {
     if (blocked == null || stackThrottle.acquire(nowNanos) == LogThrottle.SUPPRESSED) {
       return null;
@@ -263,7 +247,7 @@ final class CompletionDispatcher {
     }
   }
 
-  /** A call that has only just timed out is not late, because delivering it takes a moment. */
+  /// A call that has only just timed out is not late, because delivering it takes a moment.
   private static boolean isLate(PendingCall call, long nowNanos) {
     return nowNanos - call.deadlineNanos >= 0
         && nowNanos - call.endedNanos() >= BLOCKED_CALLBACK_NANOS;
@@ -281,17 +265,17 @@ final class CompletionDispatcher {
     }
   }
 
-  /** Delivers queued outcomes until the queue is empty or another task takes over. */
+  /// Delivers queued outcomes until the queue is empty or another task takes over.
   private final class DeliveryTask implements Runnable {
     private final AtomicBoolean begun = new AtomicBoolean();
 
-    /** Whether this task runs on a spare thread, beside the owner. */
+    /// Whether this task runs on a spare thread, beside the owner.
     private final boolean isSpare;
 
-    /** The call whose outcome this task is delivering. */
+    /// The call whose outcome this task is delivering.
     private final AtomicReference<@Nullable PendingCall> delivering = new AtomicReference<>();
 
-    /** The value of {@link #delivering} at the previous check. Owned by the client loop. */
+    /// The value of [#delivering] at the previous check. Owned by the client loop.
     private @Nullable PendingCall seenDelivering;
 
     DeliveryTask(boolean isSpare) {
@@ -338,7 +322,7 @@ final class CompletionDispatcher {
       }
     }
 
-    /** If the reply codec has overrun the deadline, queues the call again without its reply. */
+    /// If the reply codec has overrun the deadline, queues the call again without its reply.
     @SuppressWarnings("ReferenceEquality") // compares identities
     void abandonLateReply(long nowNanos) {
       PendingCall call = delivering.get();
@@ -355,10 +339,8 @@ final class CompletionDispatcher {
       seenDelivering = call;
     }
 
-    /**
-     * Records that this thread has finished running a batch of callbacks. Returns false if one of
-     * them blocked for so long that another task now delivers the outcomes.
-     */
+    /// Records that this thread has finished running a batch of callbacks. Returns false if one of
+    /// them blocked for so long that another task now delivers the outcomes.
     private boolean finishBatch() {
       synchronized (CompletionDispatcher.this) {
         if (owner == this) {

@@ -9,29 +9,25 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Chooses the node that receives one dispatcher's requests: it decides when to dial, when to leave
- * a node, and how long to back off. {@link LeaderCache} picks the address, and {@link
- * ConnectionTable} holds the connections.
- *
- * <p>Whenever the client leaves an open connection, its unanswered writes are queued again. A query
- * has no session, so nodes cannot recognize its copies. It keeps waiting on its connection until
- * the node refuses it or stops answering probes.
- *
- * <p>By default, backoff grows from 10 to 200 ms with jitter, and resets on success. Owned by the
- * client loop.
- */
+/// Chooses the node that receives one dispatcher's requests: it decides when to dial, when to leave
+/// a node, and how long to back off. [LeaderCache] picks the address, and [ConnectionTable] holds
+/// the connections.
+///
+/// Whenever the client leaves an open connection, its unanswered writes are queued again. A query
+/// has no session, so nodes cannot recognize its copies. It keeps waiting on its connection until
+/// the node refuses it or stops answering probes.
+///
+/// By default, backoff grows from 10 to 200 ms with jitter, and resets on success. Owned by the
+/// client loop.
 final class ConnectionRouter {
-  /**
-   * Guards against nodes that redirect the client to each other in a cycle. After this many
-   * consecutive redirects per known address, the client waits before it follows each further one.
-   */
+  /// Guards against nodes that redirect the client to each other in a cycle. After this many
+  /// consecutive redirects per known address, the client waits before it follows each further one.
   private static final int REDIRECTS_BEFORE_BACKOFF = 2;
 
-  /** The share of {@code attemptTimeout} after which the client dials further addresses. */
+  /// The share of `attemptTimeout` after which the client dials further addresses.
   private static final int SLOW_DIAL_DIVISOR = 10;
 
-  /** Enough for a group of five, without dialling every host of a long address list. */
+  /// Enough for a group of five, without dialling every host of a long address list.
   private static final int MAX_EXTRA_DIALS = 4;
 
   private final ClientLimits limits;
@@ -40,7 +36,7 @@ final class ConnectionRouter {
   private final RandomGenerator random;
   private final ClientCounters counters;
 
-  /** The preferred node for reads, or null if this router follows the leader. */
+  /// The preferred node for reads, or null if this router follows the leader.
   private final @Nullable PreferredReadNode preferred;
 
   private final ConnectionTable table;
@@ -52,16 +48,16 @@ final class ConnectionRouter {
   private long standbyRefreshAtNanos;
   private int redirectsInARow;
 
-  /** False if standby connections are disabled, or the client is closed. */
+  /// False if standby connections are disabled, or the client is closed.
   private boolean keepsStandby;
 
-  /** Whether the client has had a call that only the leader can serve. */
+  /// Whether the client has had a call that only the leader can serve.
   private boolean needsLeader;
 
-  /** True until a connection has opened or {@link #dialOtherAddresses} has run. */
+  /// True until a connection has opened or [#dialOtherAddresses] has run.
   private boolean mayDialOthers;
 
-  /** The address of the last lost connection. Cleared when a request succeeds. */
+  /// The address of the last lost connection. Cleared when a request succeeds.
   private @Nullable String lastLostAddress;
 
   ConnectionRouter(
@@ -117,13 +113,13 @@ final class ConnectionRouter {
     return link != null && link.address.equals(address);
   }
 
-  /** Whether the current node has accepted the handshake, and so reports changes of the members. */
+  /// Whether the current node has accepted the handshake, and so reports changes of the members.
   boolean isConnected() {
     NodeConnection link = current();
     return link != null && link.isAccepted();
   }
 
-  /** Returns all known addresses. */
+  /// Returns all known addresses.
   Collection<String> addresses() {
     return leaders.addresses();
   }
@@ -138,7 +134,7 @@ final class ConnectionRouter {
 
   // ---- dialling
 
-  /** Returns the connection to send on, or null if none is writable yet. Dials if necessary. */
+  /// Returns the connection to send on, or null if none is writable yet. Dials if necessary.
   @Nullable NodeConnection writable() {
     if (pauseUntilNanos - now > 0) {
       return null;
@@ -158,9 +154,7 @@ final class ConnectionRouter {
     return link.isWritable() ? link : null;
   }
 
-  /**
-   * Lets an open spare replace the current dial, if there is one. Returns the current connection.
-   */
+  /// Lets an open spare replace the current dial, if there is one. Returns the current connection.
   private NodeConnection preferOpenSpare(NodeConnection dialing) {
     NodeConnection spare =
         table.find(
@@ -174,7 +168,7 @@ final class ConnectionRouter {
     return spare;
   }
 
-  /** Makes a connection to the address current. Dials only if no standby or spare is open there. */
+  /// Makes a connection to the address current. Dials only if no standby or spare is open there.
   private NodeConnection switchTo(String address) {
     if (keepsStandby) {
       // The leader is probably changing. Delay new idle connections, which would add load while
@@ -202,7 +196,7 @@ final class ConnectionRouter {
     return link;
   }
 
-  /** Gives each follower a standby connection, and closes those that are stuck or not needed. */
+  /// Gives each follower a standby connection, and closes those that are stuck or not needed.
   private void refreshStandby(String leader) {
     postponeStandbyRefresh();
     List<String> members = leaders.members();
@@ -214,7 +208,7 @@ final class ConnectionRouter {
     }
   }
 
-  /** The delay is random, so that clients do not all reconnect to a node at once. */
+  /// The delay is random, so that clients do not all reconnect to a node at once.
   private void postponeStandbyRefresh() {
     long interval = limits.attemptTimeoutNanos();
     standbyRefreshAtNanos = now + interval + random.nextLong(interval);
@@ -226,10 +220,8 @@ final class ConnectionRouter {
         : Long.MAX_VALUE;
   }
 
-  /**
-   * Dials the other configured addresses while a new client's first dial is slow. If the first node
-   * is a distant follower, its redirect then costs one round trip instead of another dial.
-   */
+  /// Dials the other configured addresses while a new client's first dial is slow. If the first
+  /// node is a distant follower, its redirect then costs one round trip instead of another dial.
   private void dialOtherAddresses() {
     mayDialOthers = false;
     limits.addresses().stream()
@@ -238,12 +230,10 @@ final class ConnectionRouter {
         .forEach(this::dialSpare);
   }
 
-  /**
-   * Dials the doubtful addresses in the background, while the client has no open current
-   * connection. The search passes over those addresses, even in a redirect, until one of these
-   * dials opens; see {@link LeaderCache}. The dispatcher stops calling this when it is closed, or
-   * one {@code timeout} after its last call.
-   */
+  /// Dials the doubtful addresses in the background, while the client has no open current
+  /// connection. The search passes over those addresses, even in a redirect, until one of these
+  /// dials opens; see [LeaderCache]. The dispatcher stops calling this when it is closed, or one
+  /// `timeout` after its last call.
   void dialDoubtfulAddresses() {
     if (untilRedialNanos() <= 0) {
       // A long attemptTimeout must not delay the return to a leader that is back, but each backoff
@@ -261,7 +251,7 @@ final class ConnectionRouter {
     return isOpen || leaders.doubtful().isEmpty() ? Long.MAX_VALUE : redialAtNanos - now;
   }
 
-  /** Dials an address unless it is the current one, or an earlier dial of it still has time. */
+  /// Dials an address unless it is the current one, or an earlier dial of it still has time.
   private void dialSpare(String address) {
     if (isCurrentAddress(address)) {
       return;
@@ -277,15 +267,13 @@ final class ConnectionRouter {
     dial(address, Role.SPARE);
   }
 
-  /** Returns the spare connection that carries the call's latest attempt, or null. */
+  /// Returns the spare connection that carries the call's latest attempt, or null.
   @Nullable NodeConnection spareThatAwaits(PendingCall call) {
     return table.find(Role.SPARE, link -> link.awaits(call, call.requestId()));
   }
 
-  /**
-   * Dials the preferred node for reads from time to time, while reads go to another node. Returns
-   * that trial connection once it is open and needs its handshake sent, and null otherwise.
-   */
+  /// Dials the preferred node for reads from time to time, while reads go to another node. Returns
+  /// that trial connection once it is open and needs its handshake sent, and null otherwise.
   @Nullable NodeConnection trialAwaitingHandshake() {
     NodeConnection link = current();
     if (preferred == null || link == null || link.address.equals(preferred.address)) {
@@ -299,7 +287,7 @@ final class ConnectionRouter {
 
   // ---- opened connections and successful replies
 
-  /** Marks the connection open. Returns true for a standby, which needs its handshake at once. */
+  /// Marks the connection open. Returns true for a standby, which needs its handshake at once.
   boolean onOpened(NodeConnection link) {
     mayDialOthers = false;
     if (!link.isClosed()) {
@@ -309,18 +297,16 @@ final class ConnectionRouter {
     return table.is(link, Role.STANDBY);
   }
 
-  /** Moves the reads back to their preferred node, if this was the handshake of a trial. */
+  /// Moves the reads back to their preferred node, if this was the handshake of a trial.
   void onHandshakeAccepted(NodeConnection link) {
     if (table.is(link, Role.TRIAL)) {
       replaceCurrent(link);
     }
   }
 
-  /**
-   * Resumes a connection that the client left for its silence, after a late reply has shown that
-   * its node is a slow leader. On a new connection, one call at a time would wait in the same
-   * queue. The client stays where it is if another node has answered as the leader since.
-   */
+  /// Resumes a connection that the client left for its silence, after a late reply has shown that
+  /// its node is a slow leader. On a new connection, one call at a time would wait in the same
+  /// queue. The client stays where it is if another node has answered as the leader since.
   void returnToSlowLeader(NodeConnection link) {
     NodeConnection current = current();
     boolean hasFoundLeader = current != null && current.servedAsLeader();
@@ -336,11 +322,8 @@ final class ConnectionRouter {
     leaders.follow(link.address, now);
   }
 
-  /**
-   * Records that requests succeeded on a connection, which normally resets the backoff. {@code
-   * leads} is true if only a leader could have served one of them, which proves that the node is
-   * the leader.
-   */
+  /// Records that requests succeeded on a connection, which normally resets the backoff. `leads` is
+  /// true if only a leader could have served one of them, which proves that the node is the leader.
   void succeeded(NodeConnection link, boolean leads) {
     if (!leads && link.hasAskedLeader()) {
       // Any member could have sent these replies. The client also needs the leader and may not
@@ -376,11 +359,9 @@ final class ConnectionRouter {
 
   // ---- leaving a node, and backing off
 
-  /**
-   * Chooses the next node after {@code from}, the current connection, refused a request. Switches
-   * immediately to {@code hint}, the leader address in the refusal. If there is no hint or that
-   * address failed recently, backs off and tries the next known address.
-   */
+  /// Chooses the next node after `from`, the current connection, refused a request. Switches
+  /// immediately to `hint`, the leader address in the refusal. If there is no hint or that address
+  /// failed recently, backs off and tries the next known address.
   void redirect(NodeConnection from, @Nullable String hint) {
     if (from.address.equals(hint)) {
       // The node refused the request but named itself as leader, so it is not ready yet. Wait and
@@ -401,10 +382,8 @@ final class ConnectionRouter {
     }
   }
 
-  /**
-   * Switches away from a node that does not have the client's group, and ignores redirects to that
-   * node for a while.
-   */
+  /// Switches away from a node that does not have the client's group, and ignores redirects to that
+  /// node for a while.
   void avoid(NodeConnection link) {
     queue.retryWrites(link);
     if (link == current()) {
@@ -414,7 +393,7 @@ final class ConnectionRouter {
     }
   }
 
-  /** Retries the requests of a closed connection, and returns whether it was the current one. */
+  /// Retries the requests of a closed connection, and returns whether it was the current one.
   boolean onClosed(NodeConnection link) {
     if (link.isDialing()) {
       leaders.dialFailed(link.address);
@@ -433,10 +412,8 @@ final class ConnectionRouter {
     return wasCurrent;
   }
 
-  /**
-   * Switches away from a node that does not respond. Redirects to that node are ignored for a
-   * while, because other nodes may not have noticed the failure and still name it as leader.
-   */
+  /// Switches away from a node that does not respond. Redirects to that node are ignored for a
+  /// while, because other nodes may not have noticed the failure and still name it as leader.
   private void abandon(NodeConnection link) {
     boolean isAlive = link.untilDeadNanos(now) > 0;
     // The next dial must not join an unfinished one, which TCP retries ever more slowly. Nor must
@@ -475,7 +452,7 @@ final class ConnectionRouter {
     leaders.rotate(now);
   }
 
-  /** Backs off without switching connections. */
+  /// Backs off without switching connections.
   void pause() {
     pauseUntilNanos = now + retries.backOffNanos();
   }
@@ -484,10 +461,8 @@ final class ConnectionRouter {
     pauseUntilNanos = now + retries.searchNanos();
   }
 
-  /**
-   * Resets the backoff when a call arrives after an idle period, so that old failures do not delay
-   * it.
-   */
+  /// Resets the backoff when a call arrives after an idle period, so that old failures do not delay
+  /// it.
   void resetStaleBackoff() {
     if (now - pauseUntilNanos > limits.maxBackOffNanos()) {
       retries.reset();
@@ -500,10 +475,8 @@ final class ConnectionRouter {
     table.expire(now);
   }
 
-  /**
-   * Leaves a node that has been silent for {@code attemptTimeout}, resends overdue requests and
-   * sends probes. Returns the connection that the client has left, or null.
-   */
+  /// Leaves a node that has been silent for `attemptTimeout`, resends overdue requests and sends
+  /// probes. Returns the connection that the client has left, or null.
   @Nullable NodeConnection checkTimeouts() {
     NodeConnection current = current();
     boolean isSilent =
@@ -535,7 +508,7 @@ final class ConnectionRouter {
     }
   }
 
-  /** Returns nanoseconds until the next deadline. {@code working} is true if calls are pending. */
+  /// Returns nanoseconds until the next deadline. `working` is true if calls are pending.
   long untilNextNanos(boolean working) {
     long wait = table.untilExpiryNanos(now);
     if (!working) {
@@ -570,10 +543,8 @@ final class ConnectionRouter {
 
   // ---- closing
 
-  /**
-   * Closes the spares, because no call needs them. While the search passes over addresses,
-   * unfinished dials continue, or a dial that takes longer than a call would never open.
-   */
+  /// Closes the spares, because no call needs them. While the search passes over addresses,
+  /// unfinished dials continue, or a dial that takes longer than a call would never open.
   void onIdle() {
     if (!table.hasExpiring()) {
       return;
@@ -590,7 +561,7 @@ final class ConnectionRouter {
     table.closeAll(Role.LINGERING);
   }
 
-  /** Like {@link #closeAll}, but the current connection lingers until its session is closed. */
+  /// Like [#closeAll], but the current connection lingers until its session is closed.
   void closeAllButCurrent() {
     closeIdle();
     table.closeAll(Role.LINGERING);

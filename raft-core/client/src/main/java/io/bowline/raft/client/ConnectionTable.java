@@ -9,37 +9,28 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Holds every connection of one {@link ConnectionRouter}, each in exactly one {@link Role}, and
- * closes those whose role has ended. Owned by the client loop.
- */
+/// Holds every connection of one [ConnectionRouter], each in exactly one [Role], and closes those
+/// whose role has ended. Owned by the client loop.
 final class ConnectionTable {
-  /** Why the client keeps a connection. A connection in any role may be closed. */
+  /// Why the client keeps a connection. A connection in any role may be closed.
   enum Role {
-    /** Carries new requests. At most one connection has this role. */
+    /// Carries new requests. At most one connection has this role.
     CURRENT,
 
-    /**
-     * The client has left the node, but still collects late replies: for one {@code
-     * attemptTimeout}, or up to nine if the node may be a slow leader. A pending query or a watch
-     * also keeps it open.
-     */
+    /// The client has left the node, but still collects late replies: for one `attemptTimeout`, or
+    /// up to nine if the node may be a slow leader. A pending query or a watch also keeps it open.
     LINGERING,
 
-    /**
-     * The client has dialled, but does not wait. Once open, the connection replaces a current one
-     * that is still dialling. On a long link a dial can exceed {@code attemptTimeout}, so if the
-     * client closed it when it tried the next address, none would ever open.
-     */
+    /// The client has dialled, but does not wait. Once open, the connection replaces a current one
+    /// that is still dialling. On a long link a dial can exceed `attemptTimeout`, so if the client
+    /// closed it when it tried the next address, none would ever open.
     SPARE,
 
-    /**
-     * An idle connection to a follower, at most one to each. It saves the dial and the handshake if
-     * that member becomes the leader.
-     */
+    /// An idle connection to a follower, at most one to each. It saves the dial and the handshake
+    /// if that member becomes the leader.
     STANDBY,
 
-    /** Tests, for one {@code attemptTimeout}, whether the preferred node for reads is back. */
+    /// Tests, for one `attemptTimeout`, whether the preferred node for reads is back.
     TRIAL;
 
     private boolean expires() {
@@ -55,30 +46,28 @@ final class ConnectionTable {
     }
   }
 
-  /**
-   * The additional attempt timeouts for which the connection to an unresponsive node stays open
-   * while a call sent on it has no outcome. The node may be a slow leader, which would answer every
-   * retry just as late. The limit also bounds the number of such connections.
-   */
+  /// The additional attempt timeouts for which the connection to an unresponsive node stays open
+  /// while a call sent on it has no outcome. The node may be a slow leader, which would answer
+  /// every retry just as late. The limit also bounds the number of such connections.
   private static final int MAX_LINGER_EXTENSIONS = 8;
 
-  /** A spare's lifetime in attempt timeouts. It bounds their number, even if no dial ever ends. */
+  /// A spare's lifetime in attempt timeouts. It bounds their number, even if no dial ever ends.
   private static final int SPARE_TIMEOUTS = 8;
 
-  /** How many lingering connections to one address may stay open only for their watches. */
+  /// How many lingering connections to one address may stay open only for their watches.
   private static final int MAX_WATCH_CONNECTIONS = 8;
 
-  /** A connection's state in its present role. */
+  /// A connection's state in its present role.
   private static final class Row {
     final Role role;
 
-    /** When a spare or lingering connection is closed. */
+    /// When a spare or lingering connection is closed.
     long expiresNanos;
 
-    /** How often the expiry has been postponed in this role. */
+    /// How often the expiry has been postponed in this role.
     int extensions;
 
-    /** Whether the connection lingers because its node fell silent after the handshake. */
+    /// Whether the connection lingers because its node fell silent after the handshake.
     boolean fellSilent;
 
     Row(Role role, long expiresNanos) {
@@ -91,21 +80,17 @@ final class ConnectionTable {
   private final Predicate<String> wantsStandby;
   private final Map<NodeConnection, Row> rows = new LinkedHashMap<>();
 
-  /**
-   * The keys of {@link #rows} by role, in the order in which they took it. The lists are copied on
-   * write, so that a loop may change roles.
-   */
+  /// The keys of [#rows] by role, in the order in which they took it. The lists are copied on
+  /// write, so that a loop may change roles.
   private final Map<Role, List<NodeConnection>> byRole = new EnumMap<>(Role.class);
 
-  /** The connection in that role, or null. Cached, because every call needs it many times. */
+  /// The connection in that role, or null. Cached, because every call needs it many times.
   private @Nullable NodeConnection current;
 
-  /**
-   * The number of connections whose role times out. It is 0 while the client has a stable leader.
-   */
+  /// The number of connections whose role times out. It is 0 while the client has a stable leader.
   private int expiringCount;
 
-  /** {@code wantsStandby} tells whether an idle connection to an address is worth keeping. */
+  /// `wantsStandby` tells whether an idle connection to an address is worth keeping.
   ConnectionTable(long attemptTimeoutNanos, Predicate<String> wantsStandby) {
     this.timeoutNanos = attemptTimeoutNanos;
     this.wantsStandby = wantsStandby;
@@ -124,12 +109,12 @@ final class ConnectionTable {
     return current;
   }
 
-  /** Returns the connections in the role, oldest first. The caller must not modify the list. */
+  /// Returns the connections in the role, oldest first. The caller must not modify the list.
   List<NodeConnection> all(Role role) {
     return Objects.requireNonNull(byRole.get(role));
   }
 
-  /** Returns the oldest matching connection in the role, or null. */
+  /// Returns the oldest matching connection in the role, or null.
   @Nullable NodeConnection find(Role role, Predicate<NodeConnection> matches) {
     for (NodeConnection link : all(role)) {
       if (matches.test(link)) {
@@ -147,7 +132,7 @@ final class ConnectionTable {
     return all(role).contains(link);
   }
 
-  /** Whether the client left this connection for its silence, and still waits on it. */
+  /// Whether the client left this connection for its silence, and still waits on it.
   boolean mayBeSlowLeader(NodeConnection link) {
     return is(link, Role.LINGERING)
         && rowOf(link).fellSilent
@@ -182,7 +167,7 @@ final class ConnectionTable {
     }
   }
 
-  /** Stops using the current connection, if any. It lingers if a reply or a watch needs it. */
+  /// Stops using the current connection, if any. It lingers if a reply or a watch needs it.
   void leaveCurrent(long now) {
     NodeConnection link = current;
     if (link == null) {
@@ -195,13 +180,13 @@ final class ConnectionTable {
     }
   }
 
-  /** Stops using the current connection because of its silence. An unfinished dial continues. */
+  /// Stops using the current connection because of its silence. An unfinished dial continues.
   void leaveSilent(NodeConnection link, long now) {
     move(link, link.isDialing() ? Role.SPARE : Role.LINGERING, now);
     rowOf(link).fellSilent = link.isAccepted();
   }
 
-  /** Closes a connection that nothing needs, unless it can serve as its member's standby. */
+  /// Closes a connection that nothing needs, unless it can serve as its member's standby.
   private void release(NodeConnection link, long now) {
     if (link.isReusable()
         && wantsStandby.test(link.address)
@@ -212,7 +197,7 @@ final class ConnectionTable {
     }
   }
 
-  /** Forgets a closed connection. A trial stays until it expires, which spaces out the trials. */
+  /// Forgets a closed connection. A trial stays until it expires, which spaces out the trials.
   void onClosed(NodeConnection link) {
     if (rows.containsKey(link) && !is(link, Role.TRIAL)) {
       remove(link);
@@ -249,7 +234,7 @@ final class ConnectionTable {
     }
   }
 
-  /** Closes the spares that have opened, newest first. */
+  /// Closes the spares that have opened, newest first.
   void closeOpenSpares() {
     List<NodeConnection> spares = all(Role.SPARE);
     for (int i = spares.size() - 1; i >= 0; i--) {
@@ -261,12 +246,12 @@ final class ConnectionTable {
 
   // ---- expiry
 
-  /** Whether any connection is lingering, a spare or a trial. Lets the usual call skip those. */
+  /// Whether any connection is lingering, a spare or a trial. Lets the usual call skip those.
   boolean hasExpiring() {
     return expiringCount > 0;
   }
 
-  /** Returns nanoseconds until {@link #expire} has work, or {@code Long.MAX_VALUE}. */
+  /// Returns nanoseconds until [#expire] has work, or `Long.MAX_VALUE`.
   long untilExpiryNanos(long now) {
     long wait = Long.MAX_VALUE;
     if (hasExpiring()) {
@@ -286,7 +271,7 @@ final class ConnectionTable {
     };
   }
 
-  /** Ends the roles that have timed out, and the lingering connections that nothing needs. */
+  /// Ends the roles that have timed out, and the lingering connections that nothing needs.
   void expire(long now) {
     if (!hasExpiring()) {
       return;
@@ -300,7 +285,7 @@ final class ConnectionTable {
     }
   }
 
-  /** Postpones a lingering connection's expiry if it is needed, and returns whether it stays. */
+  /// Postpones a lingering connection's expiry if it is needed, and returns whether it stays.
   private boolean keepLingering(NodeConnection link, long now) {
     Row row = rowOf(link);
     if (row.expiresNanos - now <= 0 && isWorthWaitingFor(link)) {
@@ -330,11 +315,9 @@ final class ConnectionTable {
         });
   }
 
-  /**
-   * Whether a lingering connection stays open for its watches. If it closed, they would all read
-   * again, and that load could make the client leave the next connection too. Of the connections to
-   * one address, those with the most watches stay.
-   */
+  /// Whether a lingering connection stays open for its watches. If it closed, they would all read
+  /// again, and that load could make the client leave the next connection too. Of the connections
+  /// to one address, those with the most watches stay.
   private boolean isKeptForWatches(NodeConnection link) {
     if (link.watchCount() == 0) {
       return false;

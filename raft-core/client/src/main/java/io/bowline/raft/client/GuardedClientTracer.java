@@ -8,7 +8,7 @@ import io.bowline.raft.model.Tracer;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Wraps the user's tracer so that an exception from it loses only one trace. Thread-safe. */
+/// Wraps the user's tracer so that an exception from it loses only one trace. Thread-safe.
 final class GuardedClientTracer {
   private static final GuardedLogger LOG = GuardedLogger.of(GuardedClientTracer.class);
 
@@ -21,10 +21,8 @@ final class GuardedClientTracer {
     this.group = group;
   }
 
-  /**
-   * Starts a span on the caller's thread that ends with the outcome. Returns null if the command is
-   * not traced.
-   */
+  /// Starts a span on the caller's thread that ends with the outcome. Returns null if the command
+  /// is not traced.
   @Nullable TraceContext submitted(CompletableFuture<? extends Outcome<?>> outcome) {
     try {
       Tracer.Span span = tracer.submitted(group);

@@ -7,11 +7,9 @@ import io.bowline.raft.protocol.SessionHeader;
 import io.bowline.raft.protocol.SessionKey;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A handshake or session request that the client issues itself. No caller waits for its outcome.
- */
+/// A handshake or session request that the client issues itself. No caller waits for its outcome.
 final class HandshakeOrSessionCall extends PendingCall {
-  /** The key of the session to open. Every retry sends it, so that the group opens only one. */
+  /// The key of the session to open. Every retry sends it, so that the group opens only one.
   final @Nullable SessionKey newSessionKey;
 
   final @Nullable SessionHeader sessionToClose;

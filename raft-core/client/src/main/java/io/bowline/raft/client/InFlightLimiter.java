@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Limits the number and total size of a client's in-flight calls. Thread-safe. */
+/// Limits the number and total size of a client's in-flight calls. Thread-safe.
 final class InFlightLimiter {
   private final int maxRequests;
   private final long maxBytes;
@@ -17,10 +17,8 @@ final class InFlightLimiter {
     this.maxBytes = maxBytes;
   }
 
-  /**
-   * Reserves capacity for one request. Returns null on success, or the refusal if a limit is
-   * reached.
-   */
+  /// Reserves capacity for one request. Returns null on success, or the refusal if a limit is
+  /// reached.
   @Nullable Refusal tryAcquire(int length) {
     int count = requests.incrementAndGet();
     if (count > maxRequests) {
@@ -38,7 +36,7 @@ final class InFlightLimiter {
     return null;
   }
 
-  /** Releases the capacity of completed calls; {@code length} is their total size in bytes. */
+  /// Releases the capacity of completed calls; `length` is their total size in bytes.
   void release(int calls, long length) {
     bytes.addAndGet(-length);
     requests.addAndGet(-calls);

@@ -9,13 +9,11 @@ import io.bowline.raft.protocol.SessionHeader;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The state of a request until it has an outcome. The client loop owns all non-final fields.
- *
- * <p>The transport delivers each attempt at most once. An attempt is uncertain from when it is sent
- * until it is definitely refused; a missing reply is never treated as a refusal. A failed command
- * completes as {@code Unknown} if any attempt is uncertain, otherwise as {@code NotCommitted}.
- */
+/// The state of a request until it has an outcome. The client loop owns all non-final fields.
+///
+/// The transport delivers each attempt at most once. An attempt is uncertain from when it is sent
+/// until it is definitely refused; a missing reply is never treated as a refusal. A failed command
+/// completes as `Unknown` if any attempt is uncertain, otherwise as `NotCommitted`.
 abstract class PendingCall {
   enum Kind {
     COMMAND,
@@ -31,52 +29,44 @@ abstract class PendingCall {
   final Payload payload;
   final long deadlineNanos;
 
-  /**
-   * Whether the caller's thread is blocked waiting for this call. Such a call has no callbacks, so
-   * the client's event loop wakes that thread, which decodes the reply itself.
-   */
+  /// Whether the caller's thread is blocked waiting for this call. Such a call has no callbacks, so
+  /// the client's event loop wakes that thread, which decodes the reply itself.
   final boolean blocking;
 
-  /**
-   * The read mode of a query's next attempt. Other calls use the default mode, because they also
-   * need the leader.
-   */
+  /// The read mode of a query's next attempt. Other calls use the default mode, because they also
+  /// need the leader.
   private ReadMode mode;
 
-  /**
-   * A command's session, assigned on its first attempt and kept while any attempt is uncertain
-   * (thesis §6.3).
-   */
+  /// A command's session, assigned on its first attempt and kept while any attempt is uncertain
+  /// (thesis §6.3).
   private @Nullable ClientSession session;
 
   private long sequence;
 
-  /** How many earlier commands of the session the latest attempt left unacknowledged. */
+  /// How many earlier commands of the session the latest attempt left unacknowledged.
   private long sentAhead;
 
   private int attempts;
 
-  /** Attempts sent and not definitely refused. If positive, the command may have been applied. */
+  /// Attempts sent and not definitely refused. If positive, the command may have been applied.
   private int uncertainAttempts;
 
-  /** The connection's buffer that holds the latest attempt, or null while the call is queued. */
+  /// The connection's buffer that holds the latest attempt, or null while the call is queued.
   private @Nullable RingBuffer<PendingCall> sentOn;
 
   private long requestId;
   private long sentNanos;
 
-  /**
-   * For a query that needs the node to have applied a minimum index ({@code AtLeast}), the latest
-   * refusal from a node that had not reached it. It becomes the outcome if the query times out.
-   */
+  /// For a query that needs the node to have applied a minimum index (`AtLeast`), the latest
+  /// refusal from a node that had not reached it. It becomes the outcome if the query times out.
   private Refusal.@Nullable NotYet notYet;
 
   private @Nullable Outcome<Payload> outcome;
 
-  /** When the outcome was queued for delivery. */
+  /// When the outcome was queued for delivery.
   private long endedNanos;
 
-  /** Neighbours in {@link DeadlineQueue}. */
+  /// Neighbours in [DeadlineQueue].
   private @Nullable PendingCall previous;
 
   private @Nullable PendingCall next;
@@ -93,9 +83,7 @@ abstract class PendingCall {
     return mode;
   }
 
-  /**
-   * Whether only the leader can serve this call, so that a successful reply identifies the leader.
-   */
+  /// Whether only the leader can serve this call, so that a successful reply identifies the leader.
   boolean needsLeader() {
     return mode.needsLeader();
   }
@@ -104,20 +92,18 @@ abstract class PendingCall {
     mode = ReadMode.anyMember();
   }
 
-  /**
-   * Whether this is a handshake or session request that the client library issued itself. Such a
-   * call has no deadline, and no application code waits for it.
-   */
+  /// Whether this is a handshake or session request that the client library issued itself. Such a
+  /// call has no deadline, and no application code waits for it.
   boolean isInternal() {
     return kind != Kind.COMMAND && kind != Kind.QUERY;
   }
 
-  /** Whether this is one read of a watch, which does not count against the in-flight limits. */
+  /// Whether this is one read of a watch, which does not count against the in-flight limits.
   boolean isWatchRead() {
     return false;
   }
 
-  /** Returns the trace context of a traced command, or null. */
+  /// Returns the trace context of a traced command, or null.
   @Nullable TraceContext trace() {
     return null;
   }
@@ -133,7 +119,7 @@ abstract class PendingCall {
     sequence = open.add(payload);
   }
 
-  /** Returns the session header for a new attempt. */
+  /// Returns the session header for a new attempt.
   SessionHeader nextHeader() {
     SessionHeader header = Objects.requireNonNull(session).header(sequence);
     sentAhead = sequence - header.lowestWanted();
@@ -148,17 +134,15 @@ abstract class PendingCall {
     return session != null && session.isNewest(sequence);
   }
 
-  /** Gives up the sequence number, so that the group may discard its cached reply. */
+  /// Gives up the sequence number, so that the group may discard its cached reply.
   void releaseSequence() {
     if (session != null) {
       session.remove(sequence, outcome);
     }
   }
 
-  /**
-   * Ends the latest attempt and detaches the command from its session. No earlier attempt may be
-   * uncertain, or a new sequence number could apply the command twice.
-   */
+  /// Ends the latest attempt and detaches the command from its session. No earlier attempt may be
+  /// uncertain, or a new sequence number could apply the command twice.
   void leaveSession() {
     releaseSequence();
     session = null;
@@ -167,7 +151,7 @@ abstract class PendingCall {
 
   // ---- attempts
 
-  /** Records where the latest attempt waits for its reply, and since when. */
+  /// Records where the latest attempt waits for its reply, and since when.
   void startWaiting(RingBuffer<PendingCall> inFlight, long id, long nowNanos) {
     sentOn = inFlight;
     requestId = id;
@@ -178,9 +162,7 @@ abstract class PendingCall {
     sentOn = null;
   }
 
-  /**
-   * Waits for the latest attempt again if the buffer still holds it, and returns whether it does.
-   */
+  /// Waits for the latest attempt again if the buffer still holds it, and returns whether it does.
   @SuppressWarnings("ReferenceEquality") // compares identities
   boolean resumeWaiting(RingBuffer<PendingCall> inFlight) {
     boolean isThere = inFlight.get(requestId) == this;
@@ -190,7 +172,7 @@ abstract class PendingCall {
     return isThere;
   }
 
-  /** Whether the call has no outcome yet and the given request is its latest attempt. */
+  /// Whether the call has no outcome yet and the given request is its latest attempt.
   boolean isAwaiting(RingBuffer<PendingCall> inFlight, long id) {
     return !isCompleted() && sentOn == inFlight && requestId == id;
   }
@@ -199,13 +181,13 @@ abstract class PendingCall {
     return requestId;
   }
 
-  /** Counts an attempt before it is sent, because a transport may transmit it and then throw. */
+  /// Counts an attempt before it is sent, because a transport may transmit it and then throw.
   void beginAttempt() {
     attempts++;
     uncertainAttempts++;
   }
 
-  /** Takes back an attempt that the transport did not accept. */
+  /// Takes back an attempt that the transport did not accept.
   void cancelAttempt() {
     attempts--;
     uncertainAttempts--;
@@ -227,11 +209,9 @@ abstract class PendingCall {
     return kind == Kind.COMMAND && uncertainAttempts > 0;
   }
 
-  /**
-   * Returns when to resend this call if it stays unanswered although the node answers other
-   * requests. The delay doubles with each attempt, because the request is more likely slow than
-   * lost.
-   */
+  /// Returns when to resend this call if it stays unanswered although the node answers other
+  /// requests. The delay doubles with each attempt, because the request is more likely slow than
+  /// lost.
   long retryAtNanos(long attemptTimeoutNanos) {
     return sentNanos + (attemptTimeoutNanos << Math.min(attempts, MAX_DOUBLINGS));
   }
@@ -262,33 +242,26 @@ abstract class PendingCall {
     return endedNanos;
   }
 
-  /** Whether the caller's future is complete. Thread-safe. */
+  /// Whether the caller's future is complete. Thread-safe.
   boolean isDelivered() {
     return false;
   }
 
-  /**
-   * Returns the outcome of a call that may have been executed but has no usable reply. A command is
-   * {@code Unknown}, because a refusal would invite a retry. A query has no effect, so it is
-   * refused.
-   */
+  /// Returns the outcome of a call that may have been executed but has no usable reply. A command
+  /// is `Unknown`, because a refusal would invite a retry. A query has no effect, so it is refused.
   <R> Outcome<R> withoutReply(Refusal forQuery, String forCommand) {
     return kind == Kind.COMMAND
         ? new Outcome.Unknown<>(forCommand)
         : new Outcome.NotCommitted<>(forQuery, null);
   }
 
-  /**
-   * Passes the outcome to the caller, unless it already has one. Runs application code, except for
-   * a {@link #blocking} call.
-   */
+  /// Passes the outcome to the caller, unless it already has one. Runs application code, except for
+  /// a [#blocking] call.
   abstract void deliver(Outcome<Payload> result);
 
-  /**
-   * Keeps a client's pending calls in deadline order, so that the next one to time out is first.
-   * All calls have the same timeout, so new calls are simply appended. The list pointers are stored
-   * in the calls, which makes removal O(1).
-   */
+  /// Keeps a client's pending calls in deadline order, so that the next one to time out is first.
+  /// All calls have the same timeout, so new calls are simply appended. The list pointers are
+  /// stored in the calls, which makes removal O(1).
   static final class DeadlineQueue {
     private @Nullable PendingCall first;
     private @Nullable PendingCall last;

@@ -9,11 +9,9 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tracks the commands and queries of one {@code RequestDispatcher} until they complete, and decides
- * which outcome to report when a call is refused or times out, or the client closes. Accessed only
- * from the client's event loop.
- */
+/// Tracks the commands and queries of one `RequestDispatcher` until they complete, and decides
+/// which outcome to report when a call is refused or times out, or the client closes. Accessed only
+/// from the client's event loop.
 final class PendingCallTracker {
   private final long timeoutNanos;
   private final InFlightLimiter budget;
@@ -22,12 +20,12 @@ final class PendingCallTracker {
 
   private final List<PendingCall> completed = new ArrayList<>();
 
-  /** The number and size of the completed calls that count against the in-flight limits. */
+  /// The number and size of the completed calls that count against the in-flight limits.
   private int completedCalls;
 
   private long completedBytes;
 
-  /** When a call last timed out, or null if none has. */
+  /// When a call last timed out, or null if none has.
   private @Nullable Long lastTimeoutNanos;
 
   PendingCallTracker(long timeoutNanos, InFlightLimiter budget) {
@@ -39,7 +37,7 @@ final class PendingCallTracker {
     calls.add(call);
   }
 
-  /** Returns the call with the earliest deadline, or null. */
+  /// Returns the call with the earliest deadline, or null.
   @Nullable PendingCall first() {
     return calls.first();
   }
@@ -62,15 +60,13 @@ final class PendingCallTracker {
     completedBytes += call.payload.length();
   }
 
-  /** Queues the outcome of a watch for delivery with those of the other calls. */
+  /// Queues the outcome of a watch for delivery with those of the other calls.
   void addCompletedWatch(PendingCall call) {
     completed.add(call);
   }
 
-  /**
-   * Completes a refused call. The outcome is {@code Unknown} if an earlier attempt may have been
-   * applied.
-   */
+  /// Completes a refused call. The outcome is `Unknown` if an earlier attempt may have been
+  /// applied.
   void refuse(PendingCall call, Refusal refusal, @Nullable NodeId leader) {
     complete(
         call,
@@ -86,13 +82,11 @@ final class PendingCallTracker {
     }
   }
 
-  /**
-   * Completes the calls whose deadline has passed.
-   *
-   * @param lastFailure the client's most recent failure, to include in the timeout message
-   * @param wrongGroup the refusal from a node that does not have the expected group, if any; it is
-   *     reported instead of the timeout because it explains the cause
-   */
+  /// Completes the calls whose deadline has passed.
+  ///
+  /// @param lastFailure the client's most recent failure, to include in the timeout message
+  /// @param wrongGroup the refusal from a node that does not have the expected group, if any; it is
+  ///   reported instead of the timeout because it explains the cause
   void expireOverdue(
       long now, Object lastFailure, @Nullable Refusal wrongGroup, @Nullable NodeId leader) {
     for (PendingCall first = calls.first();
@@ -110,12 +104,12 @@ final class PendingCallTracker {
     }
   }
 
-  /** Whether a call timed out within the last {@code timeout}. */
+  /// Whether a call timed out within the last `timeout`.
   boolean hasRecentTimeout(long now) {
     return lastTimeoutNanos != null && now - lastTimeoutNanos < timeoutNanos;
   }
 
-  /** Completes all calls because the client is closed. */
+  /// Completes all calls because the client is closed.
   void abortAll(String reason, @Nullable NodeId leader) {
     for (PendingCall call = calls.first(); call != null; call = calls.first()) {
       complete(
@@ -126,10 +120,9 @@ final class PendingCallTracker {
     }
   }
 
-  /**
-   * Hands over the completed calls, and keeps them if the receiver throws. They first stop counting
-   * against the in-flight limits, so that their callbacks can submit without being refused.
-   */
+  /// Hands over the completed calls, and keeps them if the receiver throws. They first stop
+  /// counting against the in-flight limits, so that their callbacks can submit without being
+  /// refused.
   void drainCompleted(Consumer<List<PendingCall>> receiver) {
     if (completedCalls > 0) {
       budget.release(completedCalls, completedBytes);

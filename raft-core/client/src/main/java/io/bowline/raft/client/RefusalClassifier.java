@@ -7,37 +7,35 @@ import io.bowline.raft.protocol.ClientReply;
 import io.bowline.raft.watch.WatchProtocol;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Decides what a node's refusal means. It changes no state; {@link RequestDispatcher} acts on its
- * decisions. Owned by the client loop.
- */
+/// Decides what a node's refusal means. It changes no state; [RequestDispatcher] acts on its
+/// decisions. Owned by the client loop.
 final class RefusalClassifier {
   enum Action {
-    /** Retry at the same node at once, because the node has already waited. */
+    /// Retry at the same node at once, because the node has already waited.
     RETRY,
 
-    /** Back off, and retry at the same node. */
+    /// Back off, and retry at the same node.
     BACK_OFF,
 
-    /** Retry at the leader that the refusal names, or else back off and try the next address. */
+    /// Retry at the leader that the refusal names, or else back off and try the next address.
     REDIRECT,
 
-    /** Like {@link #REDIRECT}, but the query becomes a read that any member can serve. */
+    /// Like [#REDIRECT], but the query becomes a read that any member can serve.
     REDIRECT_TO_ANY_MEMBER,
 
-    /** Back off, and narrow the session's window, because its reply cache is full. */
+    /// Back off, and narrow the session's window, because its reply cache is full.
     NARROW_WINDOW,
 
-    /** Do not retry the command, and let it time out. */
+    /// Do not retry the command, and let it time out.
     SHED,
 
-    /** Retry in a new session, unless an attempt is uncertain. */
+    /// Retry in a new session, unless an attempt is uncertain.
     RENEW_SESSION,
 
-    /** End the call, because every retry would be refused too, as after {@code Invalid}. */
+    /// End the call, because every retry would be refused too, as after `Invalid`.
     FAIL;
 
-    /** Whether the refusal explains a later timeout. A redirect is described with its node. */
+    /// Whether the refusal explains a later timeout. A redirect is described with its node.
     boolean describesCall() {
       return this != RETRY && this != REDIRECT && this != REDIRECT_TO_ANY_MEMBER;
     }
@@ -54,7 +52,7 @@ final class RefusalClassifier {
     this.pending = pending;
   }
 
-  /** Returns the first action whose rule applies. The call must have counted the refusal. */
+  /// Returns the first action whose rule applies. The call must have counted the refusal.
   Action classify(PendingCall call, NodeConnection link, ClientReply.Refused refused, long now) {
     Refusal refusal = refused.refusal();
     if (refusal instanceof Refusal.NotYet) {
@@ -99,12 +97,10 @@ final class RefusalClassifier {
         : Action.FAIL;
   }
 
-  /**
-   * Whether another node might serve the refused request. An {@code OtherFounding} refusal means
-   * that the request and the node refer to different groups with the same name. Another node can
-   * help only if this node is in the wrong group. Otherwise the query asked for a log index of the
-   * wrong group, and every node would refuse it.
-   */
+  /// Whether another node might serve the refused request. An `OtherFounding` refusal means that
+  /// the request and the node refer to different groups with the same name. Another node can help
+  /// only if this node is in the wrong group. Otherwise the query asked for a log index of the
+  /// wrong group, and every node would refuse it.
   boolean mayAnotherNodeServe(NodeConnection link, Refusal refusal) {
     FoundingId expected = pinned.bootstrapId() == null ? link.reportedId() : pinned.bootstrapId();
     return refusal instanceof Refusal.NotLeader
@@ -115,10 +111,8 @@ final class RefusalClassifier {
         || (refusal instanceof Refusal.OtherFounding other && !other.here().equals(expected));
   }
 
-  /**
-   * Whether the refusal of a read that has already timed out is a reason to leave its node. A
-   * follower waits for as long as the read allows, so with a short timeout every refusal is late.
-   */
+  /// Whether the refusal of a read that has already timed out is a reason to leave its node. A
+  /// follower waits for as long as the read allows, so with a short timeout every refusal is late.
   static boolean showsLaggingFollower(NodeConnection link, ClientReply.Refused late) {
     return (late.refusal() instanceof Refusal.NotYet
             || late.refusal() instanceof Refusal.Unconfirmed)
@@ -126,20 +120,16 @@ final class RefusalClassifier {
         && !isFromLeader(link, late);
   }
 
-  /**
-   * Comparing with the leader address in the refusal is not enough, because this client may reach
-   * the leader at a different address than the members do.
-   */
+  /// Comparing with the leader address in the refusal is not enough, because this client may reach
+  /// the leader at a different address than the members do.
   private static boolean isFromLeader(NodeConnection link, ClientReply.Refused refused) {
     String hint = refused.leaderAddress();
     return hint != null && (link.servedAsLeader() || hint.equals(link.address));
   }
 
-  /**
-   * Returns the leader address in a refusal if the client should follow it, or null. A node that is
-   * shutting down may name an outdated leader, so it is believed only if it was the leader itself
-   * and names its successor.
-   */
+  /// Returns the leader address in a refusal if the client should follow it, or null. A node that
+  /// is shutting down may name an outdated leader, so it is believed only if it was the leader
+  /// itself and names its successor.
   static @Nullable String usableHint(NodeConnection link, ClientReply.Refused refused) {
     Refusal refusal = refused.refusal();
     String hint = refused.leaderAddress();

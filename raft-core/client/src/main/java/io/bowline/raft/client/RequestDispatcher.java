@@ -16,28 +16,24 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Sends a client's requests and handles the replies. Owned by the client loop.
- *
- * <p>Each rule is explained in the class that enforces it. A class uses only those below it:
- *
- * <ul>
- *   <li>{@link RefusalClassifier}: whether a refused call is retried, redirected, shed or ended.
- *   <li>{@link ConnectionRouter}: when to dial, leave a node, return to it, and back off.
- *   <li>{@link ConnectionTable}: why each connection is open, and until when.
- *   <li>{@link LeaderCache}: which address to try next.
- *   <li>{@link SendQueue}: which calls go into the next batch.
- *   <li>{@link NodeConnection}: when a node counts as silent, and when to probe or resend.
- *   <li>{@link PendingCall}: whether a command may have been applied.
- *   <li>{@link ClientSession}: how many commands may be unanswered.
- * </ul>
- */
+/// Sends a client's requests and handles the replies. Owned by the client loop.
+///
+/// Each rule is explained in the class that enforces it. A class uses only those below it:
+///
+/// - [RefusalClassifier][]: whether a refused call is retried, redirected, shed or ended.
+/// - [ConnectionRouter][]: when to dial, leave a node, return to it, and back off.
+/// - [ConnectionTable][]: why each connection is open, and until when.
+/// - [LeaderCache][]: which address to try next.
+/// - [SendQueue][]: which calls go into the next batch.
+/// - [NodeConnection][]: when a node counts as silent, and when to probe or resend.
+/// - [PendingCall][]: whether a command may have been applied.
+/// - [ClientSession][]: how many commands may be unanswered.
 final class RequestDispatcher {
-  /** What one batch of replies says about its node. The client acts on it after the last reply. */
+  /// What one batch of replies says about its node. The client acts on it after the last reply.
   private static final class BatchSummary {
     boolean served;
 
-    /** Whether only a leader could have served one of the calls. */
+    /// Whether only a leader could have served one of the calls.
     boolean leads;
 
     boolean backOff;
@@ -60,33 +56,31 @@ final class RequestDispatcher {
   private final RefusalClassifier refusals;
   private final WatchTracker watches;
 
-  /** A field, so that an iteration does not allocate it. */
+  /// A field, so that an iteration does not allocate it.
   private final Consumer<PendingCall> startRead = this::accept;
 
   private long now;
   private @Nullable ClientSession session;
 
-  /** The request for a session, until a node has granted it. */
+  /// The request for a session, until a node has granted it.
   private @Nullable HandshakeOrSessionCall opening;
 
   private @Nullable NodeId leader;
 
-  /** The most recent failure, reported in the outcome of a call that times out. */
+  /// The most recent failure, reported in the outcome of a call that times out.
   private Object lastFailure = "no node was reached";
 
   private @Nullable String closeReason;
 
-  /** When a call was last pending. */
+  /// When a call was last pending.
   private long lastBusyNanos;
 
   private boolean hasHadCall;
 
-  /**
-   * Creates a dispatcher that has no connection yet.
-   *
-   * @param readFrom the preferred node for reads, or null if this dispatcher follows the leader
-   * @param dialer opens a connection, and passes its events to the given dispatcher
-   */
+  /// Creates a dispatcher that has no connection yet.
+  ///
+  /// @param readFrom the preferred node for reads, or null if this dispatcher follows the leader
+  /// @param dialer opens a connection, and passes its events to the given dispatcher
   RequestDispatcher(
       ClientLimits limits,
       @Nullable String readFrom,
@@ -142,7 +136,7 @@ final class RequestDispatcher {
     return watches;
   }
 
-  /** Handles timeouts and sends queued requests. Runs after the events of each loop iteration. */
+  /// Handles timeouts and sends queued requests. Runs after the events of each loop iteration.
   void dispatch() {
     if (!pending.isEmpty()) {
       hasHadCall = true;
@@ -179,7 +173,7 @@ final class RequestDispatcher {
     }
   }
 
-  /** Sends the queued requests on the current connection, or first the handshake that it needs. */
+  /// Sends the queued requests on the current connection, or first the handshake that it needs.
   private void sendOver(NodeConnection link) {
     NodeConnection overtaken = opening == null ? null : router.spareThatAwaits(opening);
     if (overtaken != null) {
@@ -199,10 +193,8 @@ final class RequestDispatcher {
     }
   }
 
-  /**
-   * Whether a call is pending, or the last one has left the client without a connection. It then
-   * goes on connecting for one {@code timeout}, because only a connection hears of new members.
-   */
+  /// Whether a call is pending, or the last one has left the client without a connection. It then
+  /// goes on connecting for one `timeout`, because only a connection hears of new members.
   private boolean hasWork() {
     boolean mayMissMembers = hasHadCall && pinned.isPinned() && !router.isConnected();
     return closeReason == null
@@ -216,7 +208,7 @@ final class RequestDispatcher {
     dialer.accept(this, link);
   }
 
-  /** Only a new client may send a request before the node has answered the handshake. */
+  /// Only a new client may send a request before the node has answered the handshake.
   private boolean maySendFirstRequests(NodeConnection link) {
     // A node checks the bootstrap ID itself, but the cluster is checked when the connection opens.
     boolean mayBeOtherCluster =
@@ -224,10 +216,8 @@ final class RequestDispatcher {
     return !pinned.isPinned() && !mayBeOtherCluster && link.isUnused();
   }
 
-  /**
-   * Sends the handshake and the request for a session together, which saves a round trip. A node
-   * that refuses the handshake refuses the other request too.
-   */
+  /// Sends the handshake and the request for a session together, which saves a round trip. A node
+  /// that refuses the handshake refuses the other request too.
   private void sendFirstRequests(NodeConnection link) {
     sendHandshake(link);
     if (opening != null) {
@@ -267,10 +257,8 @@ final class RequestDispatcher {
     }
   }
 
-  /**
-   * Fails pending calls once every node has rejected a new client. A client that has reached its
-   * group before keeps retrying, because its credentials may be in the middle of a rotation.
-   */
+  /// Fails pending calls once every node has rejected a new client. A client that has reached its
+  /// group before keeps retrying, because its credentials may be in the middle of a rotation.
   void onCredentialsRejected(NodeConnection link, String reason) {
     if (!pinned.hasSeenGroup()) {
       pinned.recordRejection(link.address, new Refusal.NotServed(reason));
@@ -426,11 +414,9 @@ final class RequestDispatcher {
     }
   }
 
-  /**
-   * Handles a command that was refused because its session holds too many replies. The replies may
-   * belong to later commands, and the client cannot acknowledge those while this command keeps its
-   * sequence number. The command therefore takes a new number if that is safe.
-   */
+  /// Handles a command that was refused because its session holds too many replies. The replies may
+  /// belong to later commands, and the client cannot acknowledge those while this command keeps its
+  /// sequence number. The command therefore takes a new number if that is safe.
   private void onReplyCacheFull(
       PendingCall call, NodeConnection link, ClientReply.Refused refused) {
     Objects.requireNonNull(call.session())
@@ -476,10 +462,8 @@ final class RequestDispatcher {
     }
   }
 
-  /**
-   * Fails all pending calls once every known node has answered that it does not have the client's
-   * group, or has a different group with the same name.
-   */
+  /// Fails all pending calls once every known node has answered that it does not have the client's
+  /// group, or has a different group with the same name.
   private void failIfRejectedByAll() {
     Refusal refusal = pinned.refusal();
     if (refusal == null || !pinned.isRejectedByAll(router.addresses())) {
@@ -496,11 +480,9 @@ final class RequestDispatcher {
     pinned.clearRejections();
   }
 
-  /**
-   * Handles a message that matches no outstanding request: a membership update or a notice that the
-   * node pushed, or a reply that the client stopped waiting for. If such a reply says that the
-   * current session has expired, the session is discarded.
-   */
+  /// Handles a message that matches no outstanding request: a membership update or a notice that
+  /// the node pushed, or a reply that the client stopped waiting for. If such a reply says that the
+  /// current session has expired, the session is discarded.
   private void onUnmatchedReply(NodeConnection link, ClientReply reply, BatchSummary batch) {
     if (reply instanceof ClientReply.Members update && pinned.verify(update.founding()) == null) {
       router.updateMembers(update);
@@ -530,7 +512,7 @@ final class RequestDispatcher {
 
   // Shutdown.
 
-  /** Completes all pending calls and closes the session. Later calls are refused immediately. */
+  /// Completes all pending calls and closes the session. Later calls are refused immediately.
   void close(String reason) {
     if (closeReason != null) {
       return;
@@ -549,9 +531,7 @@ final class RequestDispatcher {
     router.closeAllButCurrent();
   }
 
-  /**
-   * Like {@link #close}, but disconnects without closing the session. Used after an internal error.
-   */
+  /// Like [#close], but disconnects without closing the session. Used after an internal error.
   void abort(String reason) {
     abortPending(reason);
     router.closeAll();
@@ -564,7 +544,7 @@ final class RequestDispatcher {
     queue.clear();
   }
 
-  /** Whether the dispatcher and all its connections are closed. */
+  /// Whether the dispatcher and all its connections are closed.
   boolean isTerminated() {
     return closeReason != null && router.hasNoConnections();
   }

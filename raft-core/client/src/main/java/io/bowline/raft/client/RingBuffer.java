@@ -2,22 +2,20 @@ package io.bowline.raft.client;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * Assigns consecutive numbers, such as request IDs, to values and finds a value by its number. A
- * value is stored at index {@code number mod length} of an array that grows as needed. Accessed
- * only from the client's event loop.
- */
+/// Assigns consecutive numbers, such as request IDs, to values and finds a value by its number. A
+/// value is stored at index `number mod length` of an array that grows as needed. Accessed only
+/// from the client's event loop.
 final class RingBuffer<T> {
   private @Nullable Object[] ring = new @Nullable Object[64];
   private long lowest = 1;
   private long next = 1;
 
-  /** Returns the number that the next {@link #add} will assign. */
+  /// Returns the number that the next [#add] will assign.
   long next() {
     return next;
   }
 
-  /** Returns the lowest number still in the buffer, or {@link #next} if the buffer is empty. */
+  /// Returns the lowest number still in the buffer, or [#next] if the buffer is empty.
   long lowest() {
     return lowest;
   }

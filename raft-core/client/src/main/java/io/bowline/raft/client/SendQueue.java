@@ -13,10 +13,8 @@ import java.util.Queue;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Queues new requests and retries, and sends them in batches when a connection is writable. A
- * command gets its sequence number when it is first sent. Owned by the client loop.
- */
+/// Queues new requests and retries, and sends them in batches when a connection is writable. A
+/// command gets its sequence number when it is first sent. Owned by the client loop.
 final class SendQueue {
   private static final int MAX_BATCH_REQUESTS = 1_024;
   private static final int MAX_BATCH_BYTES = 256 << 10;
@@ -27,28 +25,24 @@ final class SendQueue {
   private final ClientCounters counters;
   private final PendingCallTracker pending;
 
-  /** Requests ready for the leader: queries, session opens, and commands with a sequence number. */
+  /// Requests ready for the leader: queries, session opens, and commands with a sequence number.
   private final ArrayDeque<PendingCall> ready = new ArrayDeque<>();
 
-  /** Queries that any member can serve. They need not wait until the leader is found. */
+  /// Queries that any member can serve. They need not wait until the leader is found.
   private final ArrayDeque<PendingCall> anyMemberQueries = new ArrayDeque<>();
 
-  /**
-   * Commands that have no session sequence number yet. Either no session is open, or the next
-   * number would be too far ahead of the session's oldest unanswered command.
-   */
+  /// Commands that have no session sequence number yet. Either no session is open, or the next
+  /// number would be too far ahead of the session's oldest unanswered command.
   private final ArrayDeque<PendingCall> unsequenced = new ArrayDeque<>();
 
-  /** The batch that is being put together. */
+  /// The batch that is being put together.
   private final List<PendingCall> sending = new ArrayList<>();
 
   private final List<PendingCall> toRetry = new ArrayList<>();
   private final Consumer<PendingCall> retry = toRetry::add;
 
-  /**
-   * Refused commands that need a new sequence number. They are sent before new commands and oldest
-   * first, so that repeated refusals starve none of them.
-   */
+  /// Refused commands that need a new sequence number. They are sent before new commands and oldest
+  /// first, so that repeated refusals starve none of them.
   private final Queue<PendingCall> toRenumber =
       new PriorityQueue<>((one, other) -> Long.signum(one.deadlineNanos - other.deadlineNanos));
 
@@ -89,7 +83,7 @@ final class SendQueue {
     toRenumber.clear();
   }
 
-  /** Drops completed calls, so that timed-out calls do not accumulate while there is no leader. */
+  /// Drops completed calls, so that timed-out calls do not accumulate while there is no leader.
   void trim() {
     trim(unsequenced);
     trim(toRenumber);
@@ -103,24 +97,22 @@ final class SendQueue {
     }
   }
 
-  /**
-   * Sends as many queued requests as the connection accepts. Requests that need the leader are held
-   * back until a successful reply proves that the node is the leader; see {@link
-   * NodeConnection#mayAskLeader}.
-   */
+  /// Sends as many queued requests as the connection accepts. Requests that need the leader are
+  /// held back until a successful reply proves that the node is the leader; see
+  /// [NodeConnection#mayAskLeader].
   void sendOver(NodeConnection link, @Nullable ClientSession session) {
     while (link.isWritable() && fillBatch(link, session)) {
       sendBatch(link);
     }
   }
 
-  /** Sends one call ahead of all others. */
+  /// Sends one call ahead of all others.
   void sendNow(NodeConnection link, PendingCall call) {
     sending.add(call);
     sendBatch(link);
   }
 
-  /** Sends the call right after the handshake, if it is the next one for the leader. */
+  /// Sends the call right after the handshake, if it is the next one for the leader.
   @SuppressWarnings("ReferenceEquality") // compares identities
   void sendIfNext(NodeConnection link, PendingCall call) {
     if (!link.needsHandshake() && ready.peek() == call) {
@@ -128,7 +120,7 @@ final class SendQueue {
     }
   }
 
-  /** Takes the next batch off the queues; false if there is none. */
+  /// Takes the next batch off the queues; false if there is none.
   private boolean fillBatch(NodeConnection link, @Nullable ClientSession session) {
     int maxRequests = MAX_BATCH_REQUESTS;
     if (!link.servedAsLeader()) {
@@ -172,11 +164,9 @@ final class SendQueue {
     return !sending.isEmpty();
   }
 
-  /**
-   * Whether to let a command time out unsent, because it has little time left and newer commands
-   * can fill the window. Otherwise a narrow window would carry only commands that are about to
-   * expire.
-   */
+  /// Whether to let a command time out unsent, because it has little time left and newer commands
+  /// can fill the window. Otherwise a narrow window would carry only commands that are about to
+  /// expire.
   private boolean isTooLateForWindow(PendingCall command, ClientSession session) {
     long neededNanos = Math.min(limits.attemptTimeoutNanos(), limits.timeoutNanos() / 2);
     return command.deadlineNanos - now < neededNanos
@@ -184,10 +174,8 @@ final class SendQueue {
         && pending.hasRecentTimeout(now);
   }
 
-  /**
-   * Refuses a command that exceeds the node's limit, and returns whether it did. The node would
-   * have to buffer the whole command in order to refuse it, and might run out of memory.
-   */
+  /// Refuses a command that exceeds the node's limit, and returns whether it did. The node would
+  /// have to buffer the whole command in order to refuse it, and might run out of memory.
   private boolean refuseIfOversized(PendingCall call, NodeConnection link) {
     int bytes = call.payload.length();
     int limit = link.maxCommandBytes();
@@ -247,12 +235,10 @@ final class SendQueue {
         : new ClientRequest.Query(id, group, waitNanos(call, left), call.payload, call.mode());
   }
 
-  /**
-   * Returns how long the node may wait before it answers a query. A query that waits for a minimum
-   * applied index ({@code AtLeast}) gets at most half of the attempt timeout. A lagging node then
-   * refuses it before the client considers that node dead, and while there is still time to try
-   * another.
-   */
+  /// Returns how long the node may wait before it answers a query. A query that waits for a minimum
+  /// applied index (`AtLeast`) gets at most half of the attempt timeout. A lagging node then
+  /// refuses it before the client considers that node dead, and while there is still time to try
+  /// another.
   private long waitNanos(PendingCall query, long leftNanos) {
     // A watch returns to the node that gave it the index, so a delay means load and not lag.
     if (!(query.mode() instanceof ReadMode.AtLeast) || query.isWatchRead()) {
@@ -261,44 +247,40 @@ final class SendQueue {
     return Math.min(Math.max(leftNanos / 2, MIN_WAIT_NANOS), limits.attemptTimeoutNanos() / 2);
   }
 
-  /** Requeues all unanswered requests of a connection whose node is gone. */
+  /// Requeues all unanswered requests of a connection whose node is gone.
   void retryAll(NodeConnection link) {
     link.giveUpAll(true, retry);
     enqueueRetries();
   }
 
-  /**
-   * Requeues the unanswered requests of a connection that the client is leaving, except its
-   * queries. A session makes a repeated command harmless, but a repeated query would run twice.
-   */
+  /// Requeues the unanswered requests of a connection that the client is leaving, except its
+  /// queries. A session makes a repeated command harmless, but a repeated query would run twice.
   void retryWrites(NodeConnection link) {
     link.giveUpAll(false, retry);
     enqueueRetries();
   }
 
-  /** Requeues an overdue write on a connection that is otherwise responsive. */
+  /// Requeues an overdue write on a connection that is otherwise responsive.
   void retryOverdue(NodeConnection link) {
     link.giveUpOverdue(now, retry);
     enqueueRetries();
   }
 
-  /** Marks a call for retry after its request {@code id} on {@code link} failed. */
+  /// Marks a call for retry after its request `id` on `link` failed.
   void markForRetry(PendingCall call, NodeConnection link, long id) {
     link.giveUp(call, id, retry);
   }
 
-  /** Resends a command with a new sequence number. None of its attempts may be uncertain. */
+  /// Resends a command with a new sequence number. None of its attempts may be uncertain.
   void renumber(PendingCall call) {
     call.leaveSession();
     toRenumber.add(call);
   }
 
-  /**
-   * Puts the calls that were marked for retry at the front of their queues, in order. A request to
-   * open a session goes to the back instead, because a group at its session limit may keep refusing
-   * it. At the front it would starve queries: a new connection sends one request at a time until
-   * one succeeds, and would keep sending this one.
-   */
+  /// Puts the calls that were marked for retry at the front of their queues, in order. A request to
+  /// open a session goes to the back instead, because a group at its session limit may keep
+  /// refusing it. At the front it would starve queries: a new connection sends one request at a
+  /// time until one succeeds, and would keep sending this one.
   void enqueueRetries() {
     for (int i = toRetry.size() - 1; i >= 0; i--) {
       PendingCall call = toRetry.get(i);

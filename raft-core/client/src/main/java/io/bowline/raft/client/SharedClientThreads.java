@@ -4,10 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * Holds the threads that are shared by all clients that have no {@code ClientEnvironment} of their
- * own. The threads are reference-counted and stop when the last such client closes. Thread-safe.
- */
+/// Holds the threads that are shared by all clients that have no `ClientEnvironment` of their own.
+/// The threads are reference-counted and stop when the last such client closes. Thread-safe.
 final class SharedClientThreads {
   private static @Nullable ClientEnvironment environment;
   private static int clients;
@@ -22,7 +20,7 @@ final class SharedClientThreads {
     return environment;
   }
 
-  /** Releases the environment. Call once for each {@link #acquire}. */
+  /// Releases the environment. Call once for each [#acquire].
   static synchronized void release() {
     if (--clients == 0) {
       requireNonNull(environment).close();

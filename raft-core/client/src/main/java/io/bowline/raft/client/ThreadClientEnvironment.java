@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
 
-/** Implements {@link ClientEnvironment#ofThreads}. */
+/// Implements [ClientEnvironment#ofThreads].
 final class ThreadClientEnvironment implements ClientEnvironment {
   private static final int WORKERS = Math.clamp(Runtime.getRuntime().availableProcessors(), 2, 8);
   private static final long IDLE_SECONDS = 10;
@@ -72,11 +72,9 @@ final class ThreadClientEnvironment implements ClientEnvironment {
     callbacks.workers.shutdown();
   }
 
-  /**
-   * A pool that grows only when tasks are queued and none completes, which indicates blocked
-   * threads. A burst of tasks does not grow it. Each client limits the threads that it can block. A
-   * limit here would let some clients stop all others.
-   */
+  /// A pool that grows only when tasks are queued and none completes, which indicates blocked
+  /// threads. A burst of tasks does not grow it. Each client limits the threads that it can block.
+  /// A limit here would let some clients stop all others.
   private final class GrowingPool implements Executor {
     private final ThreadPoolExecutor workers;
     private final AtomicBoolean resizeScheduled = new AtomicBoolean();
@@ -110,10 +108,8 @@ final class ThreadClientEnvironment implements ClientEnvironment {
       }
     }
 
-    /**
-     * Grows the pool if all workers are blocked, and shrinks it if the queue is empty. Runs on the
-     * timer thread.
-     */
+    /// Grows the pool if all workers are blocked, and shrinks it if the queue is empty. Runs on the
+    /// timer thread.
     private void resizePool(long doneBefore) {
       int size = workers.getCorePoolSize();
       if (workers.getQueue().isEmpty()) {

@@ -19,38 +19,36 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Drives a client's {@code await} calls. A watch repeats an ordinary read until the reply is ready,
- * and holds no request open in between.
- *
- * <pre>
- * queued -> reading -> registered -> queued -> ...
- * </pre>
- *
- * <p>A registered watch is queued again by a notice, at its wait limit, and when its connection
- * closes or stops answering probes. A notice can overtake the reply that announces the
- * registration, so it also marks the watches that are reading.
- *
- * <p>Any state since the watch's previous read is recent enough. A notice that answers the watch's
- * query therefore completes it, and a read after the notice of a topic needs no quorum. A cancelled
- * watch reads once more, to end its registration.
- *
- * <p>Watches and their reads do not count against the client's in-flight limits, so idle watches
- * never delay a command. Owned by the client loop.
- */
+/// Drives a client's `await` calls. A watch repeats an ordinary read until the reply is ready, and
+/// holds no request open in between.
+///
+/// ```
+/// queued -> reading -> registered -> queued -> ...
+/// ```
+///
+/// A registered watch is queued again by a notice, at its wait limit, and when its connection
+/// closes or stops answering probes. A notice can overtake the reply that announces the
+/// registration, so it also marks the watches that are reading.
+///
+/// Any state since the watch's previous read is recent enough. A notice that answers the watch's
+/// query therefore completes it, and a read after the notice of a topic needs no quorum. A
+/// cancelled watch reads once more, to end its registration.
+///
+/// Watches and their reads do not count against the client's in-flight limits, so idle watches
+/// never delay a command. Owned by the client loop.
 final class WatchTracker {
-  /** Spreads out the reads that follow a failover. */
+  /// Spreads out the reads that follow a failover.
   private static final int MAX_CONCURRENT_READS = 256;
 
-  /** One {@code await} call. */
+  /// One `await` call.
   static final class Watch {
-    /** Holds the encoded query, the final deadline and the caller's future. It is never sent. */
+    /// Holds the encoded query, the final deadline and the caller's future. It is never sent.
     final PendingCall call;
 
     private final String topic;
     private final long waitUntilNanos;
 
-    /** First the end of the wait, and then the call's deadline. */
+    /// First the end of the wait, and then the call's deadline.
     private long dueNanos;
 
     private ReadMode nextMode;
@@ -68,12 +66,12 @@ final class WatchTracker {
     }
   }
 
-  /** One read of a watch. */
+  /// One read of a watch.
   private final class Read extends PendingCall {
     private final Watch watch;
     private final boolean isRelease;
 
-    /** The connection of the latest reply, or null if there was none. */
+    /// The connection of the latest reply, or null if there was none.
     private @Nullable NodeConnection answeredOn;
 
     private Read(Watch watch, Payload request, long deadlineNanos) {
@@ -111,7 +109,7 @@ final class WatchTracker {
   private int reading;
   private @Nullable String closeReason;
 
-  /** {@code onCompleted} receives the call of each watch once it has an outcome. */
+  /// `onCompleted` receives the call of each watch once it has an outcome.
   WatchTracker(ClientLimits limits, Consumer<PendingCall> onCompleted) {
     this.limits = limits;
     this.onCompleted = onCompleted;
@@ -130,14 +128,14 @@ final class WatchTracker {
     }
   }
 
-  /** Drops a watch whose future the caller has completed or cancelled. */
+  /// Drops a watch whose future the caller has completed or cancelled.
   void cancel(Watch watch) {
     if (!watch.call.isCompleted()) {
       refuse(watch, new Refusal.Closed("the watch was cancelled"));
     }
   }
 
-  /** Refuses all present and future watches. */
+  /// Refuses all present and future watches.
   void close(String reason) {
     closeReason = reason;
     List.copyOf(byDueTime).forEach(watch -> refuse(watch, new Refusal.Closed(reason)));
@@ -145,7 +143,7 @@ final class WatchTracker {
 
   // ---- timers and reads
 
-  /** Handles timeouts and lost connections, and starts the queued reads. */
+  /// Handles timeouts and lost connections, and starts the queued reads.
   void dispatch(long now, Consumer<PendingCall> startRead) {
     if (byDueTime.isEmpty() && queued.isEmpty()) {
       return;
@@ -195,7 +193,7 @@ final class WatchTracker {
     }
   }
 
-  /** Returns nanoseconds until {@link #dispatch} has work, or {@code Long.MAX_VALUE}. */
+  /// Returns nanoseconds until [#dispatch] has work, or `Long.MAX_VALUE`.
   long untilNextNanos(long now) {
     if (byDueTime.isEmpty()) {
       return Long.MAX_VALUE;
@@ -258,7 +256,7 @@ final class WatchTracker {
     }
   }
 
-  /** Wakes a watch whose node is in doubt, so that it looks for the leader again. */
+  /// Wakes a watch whose node is in doubt, so that it looks for the leader again.
   private void reconfirm(Watch watch) {
     watch.nextMode = watch.call.mode();
     wake(watch);

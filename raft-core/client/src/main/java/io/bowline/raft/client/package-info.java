@@ -1,8 +1,6 @@
-/**
- * The remote client: leader discovery, retries, deadlines and sessions. Start with {@code
- * RaftClient}, which is thread-safe. Depends on {@code model}, {@code protocol} and internal
- * helpers, but on no code of the node.
- */
+/// The remote client: leader discovery, retries, deadlines and sessions. Start with `RaftClient`,
+/// which is thread-safe. Depends on `model`, `protocol` and internal helpers, but on no code of the
+/// node.
 @NullMarked
 package io.bowline.raft.client;
 

@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/** A fake leader that echoes each batch of commands on its own thread. */
+/// A fake leader that echoes each batch of commands on its own thread.
 final class EchoNode implements ClientTransport {
   private final LinkedBlockingQueue<Runnable> work = new LinkedBlockingQueue<>();
   private final Thread thread = new Thread(this::run, "echo-node");
 
-  /** The applied sequence numbers. Read only after {@link #close}. */
+  /// The applied sequence numbers. Read only after [#close].
   final Set<Long> applied = new HashSet<>();
 
   private long index;
@@ -72,7 +72,7 @@ final class EchoNode implements ClientTransport {
     }
   }
 
-  /** Stops the thread after it has processed all queued requests. */
+  /// Stops the thread after it has processed all queued requests.
   @Override
   public void close() {
     work.add(() -> stopped = true);

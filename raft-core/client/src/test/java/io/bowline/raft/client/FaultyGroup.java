@@ -16,15 +16,13 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A fake group, modelled as one command history and one session table, that injects faults. Replies
- * are lost, delayed or duplicated; connections break; the leader changes; accepted commands are
- * applied late or never; and sessions expire.
- */
+/// A fake group, modelled as one command history and one session table, that injects faults.
+/// Replies are lost, delayed or duplicated; connections break; the leader changes; accepted
+/// commands are applied late or never; and sessions expire.
 final class FaultyGroup implements ClientTransport {
   private static final List<String> ADDRESSES = List.of("a", "b", "c");
 
-  /** The applied commands in order, against which the client's outcomes are checked. */
+  /// The applied commands in order, against which the client's outcomes are checked.
   final List<String> history = new ArrayList<>();
 
   private final VirtualTime time;
@@ -43,7 +41,7 @@ final class FaultyGroup implements ClientTransport {
     this.leader = "a";
   }
 
-  /** Stops injecting faults and ensures that there is a leader. */
+  /// Stops injecting faults and ensures that there is a leader.
   void heal() {
     healed = true;
     leader = leader == null ? "b" : leader;
@@ -53,13 +51,13 @@ final class FaultyGroup implements ClientTransport {
     return !healed && random.nextInt(100) < faultPercent;
   }
 
-  /** Stops injecting faults and leaves the group without a leader. */
+  /// Stops injecting faults and leaves the group without a leader.
   void loseLeader() {
     healed = true;
     leader = null;
   }
 
-  /** Randomly changes or removes the leader, or expires all sessions. */
+  /// Randomly changes or removes the leader, or expires all sessions.
   void disturb() {
     if (fault()) {
       leader = random.nextInt(3) == 0 ? null : ADDRESSES.get(random.nextInt(3));
@@ -82,7 +80,7 @@ final class FaultyGroup implements ClientTransport {
     return Duration.ofNanos(micros * 1_000);
   }
 
-  /** Applies a request with the same deduplication as the real session table. */
+  /// Applies a request with the same deduplication as the real session table.
   private ClientReply apply(ClientRequest request) {
     long id = request.id();
     if (request instanceof ClientRequest.Greet) {
@@ -203,7 +201,7 @@ final class FaultyGroup implements ClientTransport {
       }
     }
 
-    /** Models an unanswered entry that a later leader may or may not commit. */
+    /// Models an unanswered entry that a later leader may or may not commit.
     private void applyLate(ClientRequest request) {
       if (random.nextBoolean()) {
         time.after(Duration.ofMillis(random.nextInt(8_000)), () -> apply(request));

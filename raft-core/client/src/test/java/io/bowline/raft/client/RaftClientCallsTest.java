@@ -16,9 +16,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests request batching, and that a failing codec, callback or executor affects only its own call.
- */
+/// Tests request batching, and that a failing codec, callback or executor affects only its own
+/// call.
 class RaftClientCallsTest extends RaftClientTestBase {
   @Test
   void sendsSingleRequestImmediatelyButBatchesThoseSubmittedFromCallbacks() {

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests the wait for capacity, by default and with {@link RaftClientBuilder#waitForCapacity}. */
+/// Tests the wait for capacity, by default and with [RaftClientBuilder#waitForCapacity].
 class RaftClientCapacityTest extends RaftClientTestBase {
   private static final Refusal FULL = new Refusal.Overloaded("maxInFlightBytes", 100, 90);
 
@@ -171,7 +171,7 @@ class RaftClientCapacityTest extends RaftClientTestBase {
         .isInstanceOf(Refusal.Closed.class);
   }
 
-  /** Takes 90 of the default client's 100 bytes. */
+  /// Takes 90 of the default client's 100 bytes.
   private ScriptedConnection fillByteLimit() {
     outcomes.add(client.query("a".repeat(45)));
     outcomes.add(client.query("b".repeat(45)));

@@ -19,7 +19,7 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests on real threads that application code cannot keep a call from ending. */
+/// Tests on real threads that application code cannot keep a call from ending.
 class RaftClientDeadlineTest {
   private static final Duration PATIENCE = Duration.ofSeconds(20);
 
@@ -34,7 +34,7 @@ class RaftClientDeadlineTest {
     node.close();
   }
 
-  /** Opens a client whose node never answers, unless {@code settings} replaces the transport. */
+  /// Opens a client whose node never answers, unless `settings` replaces the transport.
   private RaftClient<String, String> open(
       UnaryOperator<RaftClientBuilder<String, String>> settings) {
     RaftClientBuilder<String, String> builder =
@@ -50,7 +50,7 @@ class RaftClientDeadlineTest {
     return client;
   }
 
-  /** Submits a command whose callback blocks, and returns a future for the callback's start. */
+  /// Submits a command whose callback blocks, and returns a future for the callback's start.
   private CompletableFuture<Boolean> submitAndBlock(RaftClient<String, String> client) {
     CompletableFuture<Boolean> started = new CompletableFuture<>();
     Thread caller = Thread.currentThread();

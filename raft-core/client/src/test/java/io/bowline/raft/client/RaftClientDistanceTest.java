@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests a client that is far from its group, and counts its round trips in virtual time. */
+/// Tests a client that is far from its group, and counts its round trips in virtual time.
 class RaftClientDistanceTest extends RaftClientTestBase {
-  /** TCP, HTTP/2 settings and the hello. */
+  /// TCP, HTTP/2 settings and the hello.
   private static final int PLAINTEXT_DIAL = 3;
 
   private static final int TLS_DIAL = 4;
@@ -103,7 +103,7 @@ class RaftClientDistanceTest extends RaftClientTestBase {
     assertThat(connection.lastCommand().session().session()).isEqualTo(9);
   }
 
-  /** Lets a new client's first dial take so long that it dials the other two addresses as well. */
+  /// Lets a new client's first dial take so long that it dials the other two addresses as well.
   private List<ScriptedConnection> dialAllAddresses(RaftClient<String, String> far) {
     outcomes.add(far.query("x"));
     time.advance(ATTEMPT.dividedBy(5));
@@ -123,7 +123,7 @@ class RaftClientDistanceTest extends RaftClientTestBase {
     assertThat(nodes.connections).isEqualTo(dials);
   }
 
-  /** An open spare replaces a dial, but its node may have failed while the client was idle. */
+  /// An open spare replaces a dial, but its node may have failed while the client was idle.
   @Test
   void callAfterAnIdlePeriodDoesNotWaitOnAnOldSpareConnection() {
     RaftClient<String, String> far = builder().standby(true).open();
@@ -153,7 +153,7 @@ class RaftClientDistanceTest extends RaftClientTestBase {
     assertThat(connection.lastRequest()).isInstanceOf(ClientRequest.Query.class);
   }
 
-  /** Returns how long the client's first write took to commit. */
+  /// Returns how long the client's first write took to commit.
   private Duration firstWrite(RaftClient<String, String> far) {
     Duration start = time.elapsed();
     CompletableFuture<Outcome<String>> outcome = far.submit("x");
@@ -164,7 +164,7 @@ class RaftClientDistanceTest extends RaftClientTestBase {
     return time.elapsed().minus(start);
   }
 
-  /** A healthy group whose members are all one round trip from the client. */
+  /// A healthy group whose members are all one round trip from the client.
   private final class DistantGroup implements ClientTransport {
     final List<String> unclosed = new ArrayList<>();
     private final Duration roundTrip;

@@ -16,23 +16,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests clients that are configured with an address that is no member's. Most are outside the
- * members' network, which drops their packets without an error.
- */
+/// Tests clients that are configured with an address that is no member's. Most are outside the
+/// members' network, which drops their packets without an error.
 class RaftClientGatewayTest extends RaftClientTestBase {
   private static final List<String> MEMBERS = List.of("n1", "n2", "n3", "n4", "n5");
   private static final String LEADER = "n5";
 
-  /** The number of network connections that the load balancer has seen, minus one. */
+  /// The number of network connections that the load balancer has seen, minus one.
   private int redials;
 
-  /** A round-robin load balancer, reached over a connection that other clients keep open. */
+  /// A round-robin load balancer, reached over a connection that other clients keep open.
   private String balance(String address) {
     return MEMBERS.get(redials % MEMBERS.size());
   }
 
-  /** Runs one query. {@code route} maps an address other than a member's to a node. */
+  /// Runs one query. `route` maps an address other than a member's to a node.
   private Outcome<String> query(
       RaftClientBuilder<String, String> builder, UnaryOperator<String> route) {
     RaftClient<String, String> outside = builder.standby(true).open();
@@ -76,7 +74,7 @@ class RaftClientGatewayTest extends RaftClientTestBase {
     assertThat(query(builder, this::balance).hasReply()).isTrue();
   }
 
-  /** A balancer that picks members at random can offer many followers before the leader. */
+  /// A balancer that picks members at random can offer many followers before the leader.
   @Test
   void listingAMemberDoesNotShortenTheSearchThroughALoadBalancer() {
     RaftClientBuilder<String, String> builder = builder().addresses(List.of("balancer", "n1"));
@@ -103,7 +101,7 @@ class RaftClientGatewayTest extends RaftClientTestBase {
     assertThat(nodes.connections).allMatch(connection -> connection.address.equals("balancer"));
   }
 
-  /** The leader is at a configured address, or at one that the client has only learned. */
+  /// The leader is at a configured address, or at one that the client has only learned.
   @ParameterizedTest
   @ValueSource(strings = {"n2", "n4"})
   void soonReturnsToALeaderThatWasDown(String leader) {

@@ -15,16 +15,15 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests how a client finds the leader: it follows redirects, tries each address in turn, and avoids
- * nodes that are unresponsive, are closed, or belong to a different group with the same name.
- */
+/// Tests how a client finds the leader: it follows redirects, tries each address in turn, and
+/// avoids nodes that are unresponsive, are closed, or belong to a different group with the same
+/// name.
 class RaftClientLeaderTest extends RaftClientTestBase {
   private static final FoundingId BOOTSTRAP_ID = new FoundingId(1, 2);
   private static final FoundingId OTHER_BOOTSTRAP_ID = new FoundingId(3, 4);
   private static final Refusal OTHER = new Refusal.OtherFounding(BOOTSTRAP_ID, OTHER_BOOTSTRAP_ID);
 
-  /** Makes each of the three nodes refuse the client. */
+  /// Makes each of the three nodes refuse the client.
   private void refuseOnAllNodes(Refusal refusal) {
     for (int i = 0; i < 3; i++) {
       time.advance(Duration.ofMillis(400));
@@ -98,10 +97,8 @@ class RaftClientLeaderTest extends RaftClientTestBase {
     assertThat(nodes.last()).isSameAs(connection);
   }
 
-  /**
-   * Only the connection breaks, and the leader stays healthy. When the next node redirects the
-   * client back to that leader, the client must follow immediately.
-   */
+  /// Only the connection breaks, and the leader stays healthy. When the next node redirects the
+  /// client back to that leader, the client must follow immediately.
   @Test
   void returnsToLeaderAfterOneBackoffWhenConnectionBreaks() {
     ScriptedConnection leader = connected();
@@ -116,10 +113,8 @@ class RaftClientLeaderTest extends RaftClientTestBase {
     assertThat(nodes.last().address).isEqualTo(leader.address);
   }
 
-  /**
-   * After two lost connections in a row the leader is probably down. The client must ignore
-   * redirects to it from nodes that have not noticed the failure yet.
-   */
+  /// After two lost connections in a row the leader is probably down. The client must ignore
+  /// redirects to it from nodes that have not noticed the failure yet.
   @Test
   void ignoresRedirectToNodeThatDisconnectedTwice() {
     ScriptedConnection leader = connected();
@@ -184,7 +179,7 @@ class RaftClientLeaderTest extends RaftClientTestBase {
     assertThat(nodes.last().address).isNotEqualTo(leader.address);
   }
 
-  /** Returns the leader's former connection, after the client has dialled again. */
+  /// Returns the leader's former connection, after the client has dialled again.
   private ScriptedConnection refuseOneCommandAndServeAnother(Refusal refusal) {
     ScriptedConnection leader = connected();
     outcomes.add(client.submit("served"));
@@ -310,10 +305,8 @@ class RaftClientLeaderTest extends RaftClientTestBase {
         .isIn("a", "b", "c");
   }
 
-  /**
-   * Until the election ends, the other nodes redirect the client to the dead leader. These failed
-   * attempts must not increase the backoff so much that the client is slow to find the new leader.
-   */
+  /// Until the election ends, the other nodes redirect the client to the dead leader. These failed
+  /// attempts must not increase the backoff so much that the client is slow to find the new leader.
   @Test
   void findsNewLeaderSoonAfterShortElection() {
     for (int electedAt = 20; electedAt <= 100; electedAt += 5) {
@@ -368,11 +361,9 @@ class RaftClientLeaderTest extends RaftClientTestBase {
     assertThat(hinted.lastBatch()).hasSize(4);
   }
 
-  /**
-   * The timeout of each call is shorter than the time after which the client gives up on a silent
-   * node. The client must therefore add up the node's silence across calls, or it would never try
-   * another node.
-   */
+  /// The timeout of each call is shorter than the time after which the client gives up on a silent
+  /// node. The client must therefore add up the node's silence across calls, or it would never try
+  /// another node.
   @Test
   void abandonsUnresponsiveNodeEvenIfCallsTimeOutFirst() {
     Duration timeout = ATTEMPT.multipliedBy(3).dividedBy(4);
@@ -635,7 +626,7 @@ class RaftClientLeaderTest extends RaftClientTestBase {
     assertThat(nodes.connections).containsExactly(leader);
   }
 
-  /** Lets two calls expire, answers the first {@code replies} of them, and keeps calling. */
+  /// Lets two calls expire, answers the first `replies` of them, and keeps calling.
   private ScriptedConnection fullLeaderAfterLateReplies(int replies) {
     Duration timeout = ATTEMPT.dividedBy(4);
     RaftClient<String, String> hasty = builder().timeout(timeout).open();

@@ -11,9 +11,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that a client tracks membership changes and keeps its configured addresses as a fallback.
- */
+/// Tests that a client tracks membership changes and keeps its configured addresses as a fallback.
 class RaftClientMembersTest extends RaftClientTestBase {
   private static final FoundingId BOOTSTRAP_ID = new FoundingId(1, 2);
   private static final Duration ELECTION_TIME = Duration.ofSeconds(2);
@@ -23,10 +21,8 @@ class RaftClientMembersTest extends RaftClientTestBase {
     return new ClientReply.Members(BOOTSTRAP_ID, index, List.of(addresses));
   }
 
-  /**
-   * Disconnects the leader and returns the addresses that the client tries during {@code span}.
-   * Live nodes reply without a leader hint.
-   */
+  /// Disconnects the leader and returns the addresses that the client tries during `span`. Live
+  /// nodes reply without a leader hint.
   private Set<String> addressesTriedAfterLosing(
       ScriptedConnection leader, Duration span, String... living) {
     outcomes.add(client.submit("x"));
@@ -96,11 +92,9 @@ class RaftClientMembersTest extends RaftClientTestBase {
         .containsExactlyInAnyOrder("a", "b", "c", "d", "e");
   }
 
-  /**
-   * The client's member list may be outdated: a listed node that responds but knows no leader may
-   * have been removed from the group without learning of it. The client must therefore try its
-   * configured addresses too.
-   */
+  /// The client's member list may be outdated: a listed node that responds but knows no leader may
+  /// have been removed from the group without learning of it. The client must therefore try its
+  /// configured addresses too.
   @Test
   void fallsBackToConfiguredAddressesWhenNoMemberKnowsALeader() {
     ScriptedConnection leader = connected();
@@ -110,10 +104,8 @@ class RaftClientMembersTest extends RaftClientTestBase {
         .contains("a", "b", "c");
   }
 
-  /**
-   * An address that is not in the membership may still lead to a member, because clients may reach
-   * it at a different address than its peers do.
-   */
+  /// An address that is not in the membership may still lead to a member, because clients may reach
+  /// it at a different address than its peers do.
   @Test
   void keepsTryingConfiguredNonMemberWhileItResponds() {
     ScriptedConnection leader = connected();

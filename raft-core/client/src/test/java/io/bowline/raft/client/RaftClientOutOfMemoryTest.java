@@ -9,7 +9,7 @@ import io.bowline.raft.model.Refusal;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Tests that calls end although the client has run out of memory while it handled an error. */
+/// Tests that calls end although the client has run out of memory while it handled an error.
 class RaftClientOutOfMemoryTest extends RaftClientTestBase {
   @Test
   void nextCallFinishesAnAbortThatRanOutOfMemory() {

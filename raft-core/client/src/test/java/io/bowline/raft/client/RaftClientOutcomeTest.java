@@ -15,10 +15,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that every call completes by its deadline, and reports a definite outcome only when it is
- * certain.
- */
+/// Tests that every call completes by its deadline, and reports a definite outcome only when it is
+/// certain.
 class RaftClientOutcomeTest extends RaftClientTestBase {
   @Test
   void lateReplyFromAbandonedNodeCompletesCall() {

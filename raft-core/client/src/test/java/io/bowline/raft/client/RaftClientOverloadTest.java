@@ -16,14 +16,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that a client does not keep an overload alive after its cause has ended. */
+/// Tests that a client does not keep an overload alive after its cause has ended.
 class RaftClientOverloadTest extends RaftClientTestBase {
   private static final Refusal TOO_LATE = new Refusal.Overloaded("queueMillis", 5, 9);
   private static final Duration MAX_BACKOFF = Duration.ofMillis(200);
 
   private final ScriptedConnection leader = connected();
 
-  /** Submits commands that the leader receives at once, and returns their requests. */
+  /// Submits commands that the leader receives at once, and returns their requests.
   private List<ClientRequest> submit(int count) {
     List<ClientRequest> requests = new ArrayList<>();
     for (int i = 0; i < count; i++) {
@@ -47,7 +47,7 @@ class RaftClientOverloadTest extends RaftClientTestBase {
     time.advance(MAX_BACKOFF);
   }
 
-  /** Lets the leader refuse one command until it has timed out. */
+  /// Lets the leader refuse one command until it has timed out.
   private void timeOutOneCall() {
     CompletableFuture<Outcome<String>> call = client.submit("x");
     while (!call.isDone()) {

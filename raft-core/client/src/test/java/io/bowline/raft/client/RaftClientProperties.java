@@ -18,7 +18,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 
-/** Property tests of a client against a {@link FaultyGroup}. */
+/// Property tests of a client against a [FaultyGroup].
 class RaftClientProperties {
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
@@ -81,7 +81,7 @@ class RaftClientProperties {
     assertThat(one.client.stats()).isEqualTo(two.client.stats());
   }
 
-  /** One client and the calls it was given. */
+  /// One client and the calls it was given.
   private static final class Run {
     final VirtualTime time;
     final FaultyGroup group;

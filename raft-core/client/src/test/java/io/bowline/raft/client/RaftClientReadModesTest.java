@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Tests routing and failover for each read mode. */
+/// Tests routing and failover for each read mode.
 class RaftClientReadModesTest extends RaftClientTestBase {
   private static final FoundingId BOOTSTRAP_ID = new FoundingId(1, 2);
   private static final FoundingId OTHER_BOOTSTRAP_ID = new FoundingId(3, 4);
@@ -44,10 +44,8 @@ class RaftClientReadModesTest extends RaftClientTestBase {
     return nodes.last();
   }
 
-  /**
-   * Makes reads fail over from the preferred node to the leader, and returns the leader's
-   * connection.
-   */
+  /// Makes reads fail over from the preferred node to the leader, and returns the leader's
+  /// connection.
   private ScriptedConnection failOverToLeader() {
     refuse(readNear(ANY).open(), UNCONFIRMED, "b");
     ScriptedConnection leader = nodes.last().open();

@@ -20,20 +20,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that the search passes over failed addresses, and dials them in the background. */
+/// Tests that the search passes over failed addresses, and dials them in the background.
 class RaftClientRedialTest extends RaftClientTestBase {
   private static final Duration STEP = Duration.ofMillis(5);
 
-  /** Enough for a few backoffs, but not for a dial that times out. */
+  /// Enough for a few backoffs, but not for a dial that times out.
   private static final Duration PROMPTLY = ATTEMPT.dividedBy(2);
 
-  /** The node to which each address leads. Other addresses are silent. */
+  /// The node to which each address leads. Other addresses are silent.
   private final Map<String, String> routes = new HashMap<>(Map.of("a", "a", "b", "b", "c", "c"));
 
-  /** The nodes that refuse connections. */
+  /// The nodes that refuse connections.
   private final Set<String> stopped = new HashSet<>();
 
-  /** The connection of each query, in order. */
+  /// The connection of each query, in order.
   private final List<ScriptedConnection> asked = new ArrayList<>();
 
   private List<String> members = List.of("a", "b", "c");
@@ -84,7 +84,7 @@ class RaftClientRedialTest extends RaftClientTestBase {
     return nodes.connections.size() - before;
   }
 
-  /** Starts a call during an election, and lets it find that the former leader "a" is down. */
+  /// Starts a call during an election, and lets it find that the former leader "a" is down.
   private CompletableFuture<Outcome<String>> callWithoutLeader(RaftClient<String, String> caller) {
     assertServedWithin(ATTEMPT.multipliedBy(2), caller.query("x"));
     stopLeader();
@@ -93,7 +93,7 @@ class RaftClientRedialTest extends RaftClientTestBase {
     return call;
   }
 
-  /** Lets a call search in vain, so that the client finds the stored addresses silent. */
+  /// Lets a call search in vain, so that the client finds the stored addresses silent.
   private void searchBehindPublishedPorts() {
     members = List.of("n1", "n2", "n3");
     routes.putAll(Map.of("a", "n1", "b", "n2", "c", "n3"));

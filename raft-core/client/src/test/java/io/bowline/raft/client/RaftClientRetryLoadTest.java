@@ -11,11 +11,11 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a client does not repeat work that is merely slow, or that would fail again. */
+/// Tests that a client does not repeat work that is merely slow, or that would fail again.
 class RaftClientRetryLoadTest extends RaftClientTestBase {
   private static final Duration STEP = Duration.ofMillis(50);
 
-  /** Advances the time, and opens every connection that the client dials. */
+  /// Advances the time, and opens every connection that the client dials.
   private void advanceAndAccept(Duration span) {
     for (long step = 0; step < span.dividedBy(STEP); step++) {
       ScriptedConnection before = nodes.last();

@@ -16,9 +16,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests client sessions, which ensure that a retried command is applied at most once (thesis §6.3).
- */
+/// Tests client sessions, which ensure that a retried command is applied at most once (thesis
+/// §6.3).
 class RaftClientSessionTest extends RaftClientTestBase {
   private static final Refusal REPLY_CACHE_FULL = new Refusal.Overloaded("maxReplyBytes", 4, 5);
 
@@ -107,10 +106,8 @@ class RaftClientSessionTest extends RaftClientTestBase {
     assertThat(outcome.join()).isInstanceOf(Outcome.Unknown.class);
   }
 
-  /**
-   * A {@code SessionExpired} refusal for a command's first attempt arrives after a retry has
-   * already completed the command. The client must still stop using that session.
-   */
+  /// A `SessionExpired` refusal for a command's first attempt arrives after a retry has already
+  /// completed the command. The client must still stop using that session.
   @Test
   void lateSessionExpiredReplyInvalidatesSession() {
     ScriptedConnection connection = connected();

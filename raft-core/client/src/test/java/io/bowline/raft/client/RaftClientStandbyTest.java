@@ -12,10 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that a client keeps idle (standby) connections to all members, so that it can switch to a
- * new leader without opening a connection first.
- */
+/// Tests that a client keeps idle (standby) connections to all members, so that it can switch to a
+/// new leader without opening a connection first.
 class RaftClientStandbyTest extends RaftClientTestBase {
   private static final FoundingId BOOTSTRAP_ID = new FoundingId(1, 2);
 

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Base class for tests that run a client on virtual time against scripted nodes. */
+/// Base class for tests that run a client on virtual time against scripted nodes.
 abstract class RaftClientTestBase {
   static final Duration TIMEOUT = Duration.ofSeconds(10);
   static final Duration ATTEMPT = Duration.ofSeconds(1);
@@ -22,7 +22,7 @@ abstract class RaftClientTestBase {
   final ScriptedNodes nodes = new ScriptedNodes();
   final RaftClient<String, String> client = builder().open();
 
-  /** Collects futures that the test does not inspect individually. */
+  /// Collects futures that the test does not inspect individually.
   final List<CompletableFuture<Outcome<String>>> outcomes = new ArrayList<>();
 
   RaftClientBuilder<String, String> builder() {
@@ -43,7 +43,7 @@ abstract class RaftClientTestBase {
         .maxCommandBytes(50);
   }
 
-  /** Opens session 7, commits one command, and returns the connection to the leader. */
+  /// Opens session 7, commits one command, and returns the connection to the leader.
   ScriptedConnection connected() {
     CompletableFuture<Outcome<String>> first = client.submit("first");
     ScriptedConnection connection = nodes.last().open();

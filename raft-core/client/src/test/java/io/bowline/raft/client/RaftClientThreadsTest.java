@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests on real threads that concurrent submissions, replies and callbacks lose no outcome. */
+/// Tests on real threads that concurrent submissions, replies and callbacks lose no outcome.
 class RaftClientThreadsTest {
   private static final int THREADS = 6;
   private static final int CALLS = 2_000;
@@ -138,7 +138,7 @@ class RaftClientThreadsTest {
     }
   }
 
-  /** Reproduces the stack overflow of a callback that resubmits immediately after every refusal. */
+  /// Reproduces the stack overflow of a callback that resubmits immediately after every refusal.
   @Test
   @Tag("slow")
   void clientSurvivesStackOverflowInCaller() throws Exception {
@@ -159,7 +159,7 @@ class RaftClientThreadsTest {
     node.close();
   }
 
-  /** Calls itself until the stack is full, and then submits from each frame on the way back. */
+  /// Calls itself until the stack is full, and then submits from each frame on the way back.
   // deliberately imitates faulty user code
   @SuppressWarnings({"FutureReturnValueIgnored", "InfiniteRecursion"})
   private static void submitNearStackLimit(RaftClient<String, String> client, AtomicInteger left) {

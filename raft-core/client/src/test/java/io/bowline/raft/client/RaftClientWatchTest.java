@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Flow;
 import org.junit.jupiter.api.Test;
 
-/** Tests when a watch repeats its read, and how it ends. */
+/// Tests when a watch repeats its read, and how it ends.
 class RaftClientWatchTest extends RaftClientTestBase {
   private static final QueryType<String, String> PLAIN =
       QueryType.of("get", Codec.utf8(), Codec.utf8());
@@ -80,7 +80,7 @@ class RaftClientWatchTest extends RaftClientTestBase {
     assertThat(other).isNotDone();
   }
 
-  /** Lets a command wait until the client leaves its node, and serves it on the next connection. */
+  /// Lets a command wait until the client leaves its node, and serves it on the next connection.
   private ScriptedConnection leaveForSilence(RaftClient<String, String> caller) {
     outcomes.add(caller.submit("x"));
     time.advance(ATTEMPT.plusMillis(200));

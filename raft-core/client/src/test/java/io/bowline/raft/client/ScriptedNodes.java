@@ -20,20 +20,18 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A fake transport on which the test controls every connection event and reply. */
+/// A fake transport on which the test controls every connection event and reply.
 final class ScriptedNodes implements ClientTransport {
   final List<ScriptedConnection> connections = new ArrayList<>();
 
-  /** Session keys by session ID. */
+  /// Session keys by session ID.
   private final Map<Long, SessionKey> keys = new HashMap<>();
 
-  /**
-   * The group identity that the fake nodes report when they answer a client's handshake
-   * automatically, or null if the test answers handshakes itself.
-   */
+  /// The group identity that the fake nodes report when they answer a client's handshake
+  /// automatically, or null if the test answers handshakes itself.
   @Nullable FoundingId bootstrapId = new FoundingId(1, 2);
 
-  /** The command size limit that those automatic answers report; 0 for none. */
+  /// The command size limit that those automatic answers report; 0 for none.
   int maxCommandBytes;
 
   @Override
@@ -50,7 +48,7 @@ final class ScriptedNodes implements ClientTransport {
     return new SessionHeader(session, requireNonNull(keys.get(session)), sequence, lowestWanted);
   }
 
-  /** Passes on each new dial and each new request, for tests in which dials overlap. */
+  /// Passes on each new dial and each new request, for tests in which dials overlap.
   void serve(Consumer<ScriptedConnection> onDial, Consumer<ScriptedConnection> onRequest) {
     for (int i = 0; i < connections.size(); i++) {
       ScriptedConnection connection = connections.get(i);
@@ -65,7 +63,7 @@ final class ScriptedNodes implements ClientTransport {
     }
   }
 
-  /** The latest connection. */
+  /// The latest connection.
   ScriptedConnection last() {
     return connections.getLast();
   }
@@ -73,18 +71,18 @@ final class ScriptedNodes implements ClientTransport {
   @Override
   public void close() {}
 
-  /** One connection, seen from the node. */
+  /// One connection, seen from the node.
   final class ScriptedConnection implements Connection {
     final String address;
     final List<List<ClientRequest>> batches = new ArrayList<>();
 
-    /** The handshakes that were answered automatically. */
+    /// The handshakes that were answered automatically.
     final List<ClientRequest.Greet> handshakes = new ArrayList<>();
 
     boolean closedByClient;
     boolean retired;
 
-    /** Whether the node answers repeated handshakes, as a live node does while a query runs. */
+    /// Whether the node answers repeated handshakes, as a live node does while a query runs.
     boolean answersProbes;
 
     boolean full;
@@ -127,7 +125,7 @@ final class ScriptedNodes implements ClientTransport {
       return true;
     }
 
-    /** A probe follows a query that the test has not answered. */
+    /// A probe follows a query that the test has not answered.
     private boolean isProbe(ClientRequest.Greet greet) {
       return greet.id() > 1 && !unansweredQueries.isEmpty();
     }
@@ -209,7 +207,7 @@ final class ScriptedNodes implements ClientTransport {
       reply(new ClientReply.Refused(request.id(), new Refusal.NotLeader(), leader, leaderAddress));
     }
 
-    /** Answers the pending {@code OpenSession} request with the given session ID. */
+    /// Answers the pending `OpenSession` request with the given session ID.
     void openSession(long id) {
       ClientRequest request = lastRequest();
       assertThat(request).isInstanceOf(ClientRequest.OpenSession.class);

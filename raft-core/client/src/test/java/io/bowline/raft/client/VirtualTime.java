@@ -7,7 +7,7 @@ import java.util.Random;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 
-/** A single-threaded environment whose clock the test advances. Tasks run in deadline order. */
+/// A single-threaded environment whose clock the test advances. Tasks run in deadline order.
 final class VirtualTime implements ClientEnvironment {
   private final PriorityQueue<Task> tasks =
       new PriorityQueue<>(Comparator.comparingLong(Task::atNanos).thenComparingLong(Task::number));
@@ -54,7 +54,7 @@ final class VirtualTime implements ClientEnvironment {
     return random;
   }
 
-  /** Runs all tasks that are due, without advancing the clock. */
+  /// Runs all tasks that are due, without advancing the clock.
   void settle() {
     advance(Duration.ZERO);
   }
@@ -69,7 +69,7 @@ final class VirtualTime implements ClientEnvironment {
     nowNanos = startNanos + until;
   }
 
-  /** Loses the scheduled tasks, as a timer thread does that runs out of memory. */
+  /// Loses the scheduled tasks, as a timer thread does that runs out of memory.
   void dropTasks() {
     tasks.clear();
   }
@@ -78,7 +78,7 @@ final class VirtualTime implements ClientEnvironment {
     return tasks.size();
   }
 
-  /** Counts the tasks that were scheduled for a later time, including cancelled ones. */
+  /// Counts the tasks that were scheduled for a later time, including cancelled ones.
   int timersSet() {
     return timersSet;
   }

@@ -52,13 +52,11 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 
-/**
- * Lists the types of the JDK and the annotations of Jackson that are known to read back unchanged.
- * Whatever a later JDK or Jackson adds is refused until it is listed here, in docs/guide/codecs.md,
- * and among the parts of {@code GeneratedTypesProperties}.
- */
+/// Lists the types of the JDK and the annotations of Jackson that are known to read back unchanged.
+/// Whatever a later JDK or Jackson adds is refused until it is listed here, in
+/// docs/guide/codecs.md, and among the parts of `GeneratedTypesProperties`.
 final class AcceptedJson {
-  /** Accepted as values and as keys, as are enums and the types of {@link JavaTimeJson}. */
+  /// Accepted as values and as keys, as are enums and the types of [JavaTimeJson].
   private static final Set<Class<?>> SCALARS =
       Set.of(
           String.class,
@@ -78,7 +76,7 @@ final class AcceptedJson {
           Locale.class,
           Date.class);
 
-  /** Holds names, because the module java.sql may be absent. */
+  /// Holds names, because the module java.sql may be absent.
   private static final Set<String> OTHER_VALUES =
       Set.of(
           "java.lang.Void",
@@ -120,14 +118,12 @@ final class AcceptedJson {
           ConcurrentSkipListMap.class,
           EnumMap.class);
 
-  /** Only a snapshot keeps the order of these maps, because every other use sorts the keys. */
+  /// Only a snapshot keeps the order of these maps, because every other use sorts the keys.
   private static final Set<Class<?>> SNAPSHOT_MAPS =
       Set.of(SequencedMap.class, LinkedHashMap.class, TimerMap.class);
 
-  /**
-   * The attributes that each annotation may set. An entry with "=" accepts only that value. An
-   * attribute may always have its default.
-   */
+  /// The attributes that each annotation may set. An entry with "=" accepts only that value. An
+  /// attribute may always have its default.
   private static final Map<String, String> ANNOTATIONS =
       Map.ofEntries(
           entry("EnumNaming", "value"),
@@ -167,7 +163,7 @@ final class AcceptedJson {
 
   private AcceptedJson() {}
 
-  /** Returns whether a class must be on a list, because the JDK or Jackson defines it. */
+  /// Returns whether a class must be on a list, because the JDK or Jackson defines it.
   static boolean isBuiltIn(Class<?> type) {
     return Stream.of("java.", "javax.", "jdk.", "com.fasterxml.jackson.", "tools.jackson.")
         .anyMatch((type.getPackageName() + ".")::startsWith);
@@ -181,7 +177,7 @@ final class AcceptedJson {
     return type.isPrimitive() || isKey(type) || OTHER_VALUES.contains(type.getName());
   }
 
-  /** Also accepts the application's subclass of a listed collection, if it adds no state. */
+  /// Also accepts the application's subclass of a listed collection, if it adds no state.
   static boolean isContainer(Class<?> type) {
     return type.isArray()
         || CONTAINERS.contains(type)
@@ -195,7 +191,7 @@ final class AcceptedJson {
     return SNAPSHOT_MAPS.contains(type);
   }
 
-  /** Describes each annotation of Jackson, or attribute of one, that is not on the list. */
+  /// Describes each annotation of Jackson, or attribute of one, that is not on the list.
   static List<String> refusedAnnotations(AnnotatedElement element) {
     // Only a field holds state. If an ignored method hides one, that field is found not stored.
     boolean holdsState = element instanceof Field field && StateComparison.isState(field);

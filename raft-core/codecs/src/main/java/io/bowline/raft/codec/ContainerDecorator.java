@@ -11,7 +11,7 @@ import com.fasterxml.jackson.databind.ser.ContainerSerializer;
 import com.fasterxml.jackson.databind.ser.ContextualSerializer;
 import org.jspecify.annotations.Nullable;
 
-/** Wraps Jackson's serializer of a collection or a map, so that annotations still apply to it. */
+/// Wraps Jackson's serializer of a collection or a map, so that annotations still apply to it.
 abstract class ContainerDecorator<T> extends ContainerSerializer<T>
     implements ContextualSerializer {
   private static final long serialVersionUID = 1;
@@ -26,7 +26,7 @@ abstract class ContainerDecorator<T> extends ContainerSerializer<T>
     this.standard = (JsonSerializer<T>) standard;
   }
 
-  /** Returns a decorator like this one, around another serializer. */
+  /// Returns a decorator like this one, around another serializer.
   abstract ContainerDecorator<T> around(JsonSerializer<?> other);
 
   @Override
@@ -35,7 +35,7 @@ abstract class ContainerDecorator<T> extends ContainerSerializer<T>
     return around(provider.handlePrimaryContextualization(standard, property));
   }
 
-  /** Jackson calls this for a property whose elements have type IDs. */
+  /// Jackson calls this for a property whose elements have type IDs.
   @Override
   protected ContainerSerializer<?> _withValueTypeSerializer(TypeSerializer types) {
     return standard instanceof ContainerSerializer<?> container
@@ -66,7 +66,7 @@ abstract class ContainerDecorator<T> extends ContainerSerializer<T>
     return standard.isEmpty(provider, value);
   }
 
-  /** A snapshot turns this feature off, because it must keep the order of maps and sets. */
+  /// A snapshot turns this feature off, because it must keep the order of maps and sets.
   static boolean sorts(SerializerProvider provider) {
     return provider.isEnabled(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS);
   }

@@ -12,9 +12,9 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Recognizes the hash codes that differ between JVMs, and so reorder a {@code HashSet}. */
+/// Recognizes the hash codes that differ between JVMs, and so reorder a `HashSet`.
 final class HashCodes {
-  /** The components of a record whose hash code may be the implicit one, and otherwise none. */
+  /// The components of a record whose hash code may be the implicit one, and otherwise none.
   private static final ClassValue<List<RecordComponent>> COMPONENTS =
       new ClassValue<>() {
         @Override
@@ -31,7 +31,7 @@ final class HashCodes {
     return COMPONENTS.get(type);
   }
 
-  /** Returns whether the hash code is certain to include that of an enum, or of a currency. */
+  /// Returns whether the hash code is certain to include that of an enum, or of a currency.
   static boolean includesEnum(@Nullable Object value) {
     return switch (value) {
       case Enum<?> _, Currency _ -> true;
@@ -46,7 +46,7 @@ final class HashCodes {
     };
   }
 
-  /** A declared method can be final too, so this repeats the JDK's computation to be certain. */
+  /// A declared method can be final too, so this repeats the JDK's computation to be certain.
   private static List<@Nullable Object> hashedValues(Record record) {
     List<@Nullable Object> values = new ArrayList<>();
     int hash = 0;
@@ -57,10 +57,8 @@ final class HashCodes {
     return hash == record.hashCode() ? values : List.of();
   }
 
-  /**
-   * Returns whether a class overrides {@code hashCode} or {@code toString} in its source. A
-   * record's implicit methods are final, and reflection shows no other difference.
-   */
+  /// Returns whether a class overrides `hashCode` or `toString` in its source. A record's implicit
+  /// methods are final, and reflection shows no other difference.
   static boolean declaresOwn(Class<?> type, String name) {
     return Arrays.stream(type.getMethods())
         .filter(method -> method.getName().equals(name) && method.getParameterCount() == 0)

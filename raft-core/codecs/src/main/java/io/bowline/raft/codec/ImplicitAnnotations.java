@@ -23,11 +23,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Supplies the annotations that a sealed type and an {@code Optional} component would otherwise
- * need. It supplies none where the application says how a value is read or written, because earlier
- * releases accept such a type, and its bytes must not change.
- */
+/// Supplies the annotations that a sealed type and an `Optional` component would otherwise need. It
+/// supplies none where the application says how a value is read or written, because earlier
+/// releases accept such a type, and its bytes must not change.
 final class ImplicitAnnotations extends JacksonAnnotationIntrospector {
   private static final long serialVersionUID = 1;
 
@@ -37,7 +35,7 @@ final class ImplicitAnnotations extends JacksonAnnotationIntrospector {
   @JsonTypeInfo(use = JsonTypeInfo.Id.NONE)
   private interface PropertyWithOwnFormat {}
 
-  /** An earlier version of a record can then read the value until a new component is present. */
+  /// An earlier version of a record can then read the value until a new component is present.
   @JsonInclude(JsonInclude.Include.NON_ABSENT)
   private interface OptionalComponent {}
 
@@ -79,7 +77,7 @@ final class ImplicitAnnotations extends JacksonAnnotationIntrospector {
         : hideElementType(target, refined);
   }
 
-  /** Jackson takes the type IDs of elements from their class, even if the property wants none. */
+  /// Jackson takes the type IDs of elements from their class, even if the property wants none.
   private static JavaType hideElementType(Annotated target, JavaType type) {
     return target instanceof AnnotatedMember property
             && hasElements(type)
@@ -89,7 +87,7 @@ final class ImplicitAnnotations extends JacksonAnnotationIntrospector {
         : type;
   }
 
-  /** Returns whether this class supplies the type's {@code @JsonTypeInfo}. */
+  /// Returns whether this class supplies the type's `@JsonTypeInfo`.
   static boolean needsTypeId(Class<?> type) {
     return type.isSealed()
         && Modifier.isAbstract(type.getModifiers())
@@ -124,7 +122,7 @@ final class ImplicitAnnotations extends JacksonAnnotationIntrospector {
         : member.getType();
   }
 
-  /** Returns whether the application reads a property's value, or its elements. */
+  /// Returns whether the application reads a property's value, or its elements.
   static boolean hasOwnReader(AnnotatedMember property) {
     JsonDeserialize how = property.getAnnotation(JsonDeserialize.class);
     return how != null
@@ -137,14 +135,14 @@ final class ImplicitAnnotations extends JacksonAnnotationIntrospector {
             || (isAnySet(how.as()) && !typeOf(property).isContainerType()));
   }
 
-  /** Returns whether the application writes a class's or property's value, or its elements. */
+  /// Returns whether the application writes a class's or property's value, or its elements.
   static boolean hasOwnWriter(Annotated target) {
     JsonSerialize how = target.getAnnotation(JsonSerialize.class);
     return how != null
         && isAnySet(how.using(), how.converter(), how.contentUsing(), how.contentConverter());
   }
 
-  /** An attribute that is not set holds {@code Void} or one of Jackson's {@code None} classes. */
+  /// An attribute that is not set holds `Void` or one of Jackson's `None` classes.
   static boolean isAnySet(Class<?>... attributes) {
     return Stream.of(attributes)
         .anyMatch(it -> it != Void.class && !it.getSimpleName().equals("None"));

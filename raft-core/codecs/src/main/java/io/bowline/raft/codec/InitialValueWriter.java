@@ -18,17 +18,15 @@ import io.bowline.raft.validation.DeferredChecks;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Writes the null of a field that has an initial value, where the mapper omits other nulls. The
- * field would otherwise read back as that value. Thread-safe.
- */
+/// Writes the null of a field that has an initial value, where the mapper omits other nulls. The
+/// field would otherwise read back as that value. Thread-safe.
 final class InitialValueWriter extends BeanPropertyWriter {
   private static final long serialVersionUID = 1;
 
   private final ObjectMapper mapper;
   private final JavaType owner;
 
-  /** Null until the first write, because finding out initializes the application's class. */
+  /// Null until the first write, because finding out initializes the application's class.
   private volatile @Nullable Boolean hasInitialValue;
 
   private InitialValueWriter(BeanPropertyWriter standard, ObjectMapper mapper, JavaType owner) {
@@ -37,7 +35,7 @@ final class InitialValueWriter extends BeanPropertyWriter {
     this.owner = owner;
   }
 
-  /** Returns the module to register with {@code mapper}. */
+  /// Returns the module to register with `mapper`.
   static SimpleModule module(ObjectMapper mapper) {
     return new SimpleModule("bowline-initial-values")
         .setSerializerModifier(
@@ -79,7 +77,7 @@ final class InitialValueWriter extends BeanPropertyWriter {
     }
   }
 
-  /** Jackson calls this for {@code @JsonUnwrapped}, and the inherited method would throw. */
+  /// Jackson calls this for `@JsonUnwrapped`, and the inherited method would throw.
   @Override
   protected BeanPropertyWriter _new(PropertyName name) {
     return new BeanPropertyWriter(this, name) {};
@@ -89,7 +87,7 @@ final class InitialValueWriter extends BeanPropertyWriter {
     return property.willSuppressNulls() && !property.getType().isPrimitive();
   }
 
-  /** Decodes a value with and without the null, because reflection does not show initializers. */
+  /// Decodes a value with and without the null, because reflection does not show initializers.
   static boolean hasInitialValue(ObjectMapper mapper, JavaType owner, BeanPropertyWriter property) {
     JsonNode withNull = mapper.createObjectNode().putNull(property.getName());
     try {
@@ -101,7 +99,7 @@ final class InitialValueWriter extends BeanPropertyWriter {
     }
   }
 
-  /** Unlike {@code readValue}, this needs no type ID. */
+  /// Unlike `readValue`, this needs no type ID.
   static Object decode(ObjectMapper mapper, JavaType type, JsonNode json) throws Exception {
     try (JsonParser in = mapper.treeAsTokens(json)) {
       in.nextToken();

@@ -30,31 +30,29 @@ import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Encodes commands, replies, table values and snapshots as JSON. Requires {@code
- * com.fasterxml.jackson.core:jackson-databind} 2.21 or a later 2.x. Thread-safe.
- *
- * <pre>{@code
- * Codec<Deposit> commands = JacksonCodec.stable(Deposit.class);
- * }</pre>
- *
- * <p>Every replica must encode a reply to the same bytes. In commands and replies, the default
- * mapper therefore sorts properties and map keys, but not sets. It rejects unknown properties,
- * because a replica that ignored part of a command would diverge from the others.
- *
- * <p>Unless you pass a mapper or use an unchecked form, a type must be known to read back
- * unchanged; docs/guide/codecs.md#accepted-types has the list. Any other type is refused with an
- * {@link IllegalArgumentException} that names each field and its remedy. {@link #encode} throws for
- * the few values of accepted types that would change, such as a sorted map with a comparator. For a
- * codec that a static initializer creates, some checks wait until a group opens in this JVM, and
- * then fail every such attempt. While a command is being applied, the refusal is an {@link Error},
- * which halts the node.
- *
- * <p>Validate a command in its constructor. The leader decodes each command before proposing it, so
- * an invalid one is then refused and never reaches the state machine.
- *
- * @param <T> the application type
- */
+/// Encodes commands, replies, table values and snapshots as JSON. Requires
+/// `com.fasterxml.jackson.core:jackson-databind` 2.21 or a later 2.x. Thread-safe.
+///
+/// ```java
+/// Codec<Deposit> commands = JacksonCodec.stable(Deposit.class);
+/// ```
+///
+/// Every replica must encode a reply to the same bytes. In commands and replies, the default mapper
+/// therefore sorts properties and map keys, but not sets. It rejects unknown properties, because a
+/// replica that ignored part of a command would diverge from the others.
+///
+/// Unless you pass a mapper or use an unchecked form, a type must be known to read back unchanged;
+/// docs/guide/codecs.md#accepted-types has the list. Any other type is refused with an
+/// [IllegalArgumentException] that names each field and its remedy. [#encode] throws for the few
+/// values of accepted types that would change, such as a sorted map with a comparator. For a codec
+/// that a static initializer creates, some checks wait until a group opens in this JVM, and then
+/// fail every such attempt. While a command is being applied, the refusal is an [Error], which
+/// halts the node.
+///
+/// Validate a command in its constructor. The leader decodes each command before proposing it, so
+/// an invalid one is then refused and never reaches the state machine.
+///
+/// @param <T> the application type
 public final class JacksonCodec<T> implements Codec<T> {
   private static final int MAX_COPIED_BYTES = 8_192;
 
@@ -88,14 +86,14 @@ public final class JacksonCodec<T> implements Codec<T> {
     }
   }
 
-  /** Holds the mapper of {@link #stable(Class)}, whose output must never change either. */
+  /// Holds the mapper of [#stable(Class)], whose output must never change either.
   private static final class Stable {
     static final ObjectMapper MAPPER =
         JsonMappers.forStableEncoding(JsonMappers.forStableDecoding(DEFAULT_MAPPER));
     static final ObjectMapper CHECKED = JsonMappers.forCheckedTypes(MAPPER);
   }
 
-  /** Holds the mappers of {@link #of(Class)}, and of the check of its {@link #omittingNulls}. */
+  /// Holds the mappers of [#of(Class)], and of the check of its [#omittingNulls].
   private static final class Plain {
     static final ObjectMapper CHECKED = JsonMappers.forCheckedTypes(DEFAULT_MAPPER);
     static final ObjectMapper OMITTING_NULLS = JsonMappers.omittingNulls(CHECKED);
@@ -103,36 +101,34 @@ public final class JacksonCodec<T> implements Codec<T> {
 
   private final ObjectMapper mapper;
 
-  /** The mapper of {@link #reader}, which an option may have derived from {@link #mapper}. */
+  /// The mapper of [#reader], which an option may have derived from [#mapper].
   private final ObjectMapper readingMapper;
 
   private final ObjectReader reader;
 
-  /** Unlike {@link #reader}, refuses 12.99 for a {@code long}, unless the codec is unchecked. */
+  /// Unlike [#reader], refuses 12.99 for a `long`, unless the codec is unchecked.
   private final ObjectReader requestReader;
 
   private final ObjectWriter writer;
   private final SnapshotChecker checker = new SnapshotChecker();
 
-  /** Null if the codec is unchecked, or has the application's mapper. */
+  /// Null if the codec is unchecked, or has the application's mapper.
   private final JsonTypeChecker.@Nullable Check typeCheck;
 
-  /** False if the codec is unchecked. Its snapshots must then only be readable. */
+  /// False if the codec is unchecked. Its snapshots must then only be readable.
   private final boolean comparesSnapshots;
 
-  /**
-   * Whether Jackson converts the input to characters, as it does for stable decoding. It then
-   * allocates 8 KiB for every stream, but not for an array of up to {@link #MAX_COPIED_BYTES}.
-   */
+  /// Whether Jackson converts the input to characters, as it does for stable decoding. It then
+  /// allocates 8 KiB for every stream, but not for an array of up to [#MAX_COPIED_BYTES].
   private final boolean decodesCharacters;
 
-  /** Null if the codec is unchecked, and until the first write outside a static initializer. */
+  /// Null if the codec is unchecked, and until the first write outside a static initializer.
   private volatile @Nullable ValueCheck valueCheck;
 
-  /** Created on first use, because most codecs never see a snapshot. A race only repeats work. */
+  /// Created on first use, because most codecs never see a snapshot. A race only repeats work.
   private volatile @Nullable ObjectMapper snapshotMapper;
 
-  /** Created when {@link #reader} first refuses a stored value. A race only repeats work. */
+  /// Created when [#reader] first refuses a stored value. A race only repeats work.
   private volatile @Nullable ObjectReader lenientReader;
 
   private JacksonCodec(
@@ -162,85 +158,75 @@ public final class JacksonCodec<T> implements Codec<T> {
         !reader.getFactory().isEnabled(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES);
   }
 
-  /**
-   * Returns the codec to use for a new command, reply or table. It {@linkplain #withStableDecoding
-   * decodes alike} in every JVM, and writes floating-point numbers alike on every JDK. It omits
-   * properties that are null, and those that Jackson derives from a record's methods, such as
-   * {@code isEmpty()}. A later version can therefore add a field of a boxed or other reference
-   * type, and earlier versions can read the value until that field is set.
-   *
-   * <p>It writes {@code java.time} values as ISO 8601 text. It sorts the sets of {@code Set.of} and
-   * {@code Set.copyOf}, and a {@code HashSet} of enums or of records that contain one. Any other
-   * set is written in its iteration order, which must be the same on every replica.
-   *
-   * <p>An existing table or reply must keep its codec, because this one may write other bytes, and
-   * the replicas would differ during the upgrade. Annotate its new fields with
-   * {@code @JsonInclude(NON_NULL)} instead.
-   *
-   * @throws IllegalArgumentException if the type is not accepted
-   */
+  /// Returns the codec to use for a new command, reply or table. It [decodes
+  /// alike][#withStableDecoding] in every JVM, and writes floating-point numbers alike on every
+  /// JDK. It omits properties that are null, and those that Jackson derives from a record's
+  /// methods, such as `isEmpty()`. A later version can therefore add a field of a boxed or other
+  /// reference type, and earlier versions can read the value until that field is set.
+  ///
+  /// It writes `java.time` values as ISO 8601 text. It sorts the sets of `Set.of` and `Set.copyOf`,
+  /// and a `HashSet` of enums or of records that contain one. Any other set is written in its
+  /// iteration order, which must be the same on every replica.
+  ///
+  /// An existing table or reply must keep its codec, because this one may write other bytes, and
+  /// the replicas would differ during the upgrade. Annotate its new fields with
+  /// `@JsonInclude(NON_NULL)` instead.
+  ///
+  /// @throws IllegalArgumentException if the type is not accepted
   public static <T> JacksonCodec<T> stable(Class<T> type) {
     return checked(Stable.CHECKED, Stable.CHECKED.constructType(type), Set.of());
   }
 
-  /** Like {@link #stable(Class)}, for a generic type. */
+  /// Like [#stable(Class)], for a generic type.
   public static <T> JacksonCodec<T> stable(TypeReference<T> type) {
     return checked(Stable.CHECKED, Stable.CHECKED.constructType(type), Set.of());
   }
 
-  /**
-   * Like {@link #stable(Class)}, for a deployed type that is now refused, whose bytes it keeps.
-   * <b>A value may read back changed, also from a snapshot.</b> It does not store an {@code
-   * Optional} or a sealed type without annotations, and it omits every null field. A deployed
-   * unchecked codec must therefore stay unchecked.
-   */
+  /// Like [#stable(Class)], for a deployed type that is now refused, whose bytes it keeps. **A
+  /// value may read back changed, also from a snapshot.** It does not store an `Optional` or a
+  /// sealed type without annotations, and it omits every null field. A deployed unchecked codec
+  /// must therefore stay unchecked.
   public static <T> JacksonCodec<T> stableUnchecked(Class<T> type) {
     return new JacksonCodec<>(Stable.MAPPER, Stable.MAPPER.constructType(type), null, false);
   }
 
-  /** Like {@link #stableUnchecked(Class)}, for a generic type. */
+  /// Like [#stableUnchecked(Class)], for a generic type.
   public static <T> JacksonCodec<T> stableUnchecked(TypeReference<T> type) {
     return new JacksonCodec<>(Stable.MAPPER, Stable.MAPPER.constructType(type), null, false);
   }
 
-  /**
-   * Returns a codec for a class or record. For a new type, prefer {@link #stable(Class)}.
-   *
-   * @throws IllegalArgumentException if the type is not accepted
-   */
+  /// Returns a codec for a class or record. For a new type, prefer [#stable(Class)].
+  ///
+  /// @throws IllegalArgumentException if the type is not accepted
   public static <T> JacksonCodec<T> of(Class<T> type) {
     return checked(
         Plain.CHECKED, Plain.CHECKED.constructType(type), Set.of(Set.class, HashSet.class));
   }
 
-  /** Like {@link #of(Class)}, for a generic type, such as {@code Map<String, Long>}. */
+  /// Like [#of(Class)], for a generic type, such as `Map<String, Long>`.
   public static <T> JacksonCodec<T> of(TypeReference<T> type) {
     return checked(
         Plain.CHECKED, Plain.CHECKED.constructType(type), Set.of(Set.class, HashSet.class));
   }
 
-  /**
-   * Returns a codec that uses your mapper, which must be configured alike on every replica. The
-   * type is not checked, but snapshots are.
-   */
+  /// Returns a codec that uses your mapper, which must be configured alike on every replica. The
+  /// type is not checked, but snapshots are.
   public static <T> JacksonCodec<T> of(Class<T> type, ObjectMapper mapper) {
     return new JacksonCodec<>(mapper, mapper.constructType(type), null, true);
   }
 
-  /** Like {@link #of(Class, ObjectMapper)}, for a generic type. */
+  /// Like [#of(Class, ObjectMapper)], for a generic type.
   public static <T> JacksonCodec<T> of(TypeReference<T> type, ObjectMapper mapper) {
     return new JacksonCodec<>(mapper, mapper.constructType(type), null, true);
   }
 
-  /**
-   * Is to {@link #of(Class)} what {@link #stableUnchecked(Class)} is to {@link #stable(Class)}.
-   * <b>A value may read back changed, also from a snapshot.</b>
-   */
+  /// Is to [#of(Class)] what [#stableUnchecked(Class)] is to [#stable(Class)]. **A value may read
+  /// back changed, also from a snapshot.**
   public static <T> JacksonCodec<T> ofUnchecked(Class<T> type) {
     return new JacksonCodec<>(DEFAULT_MAPPER, DEFAULT_MAPPER.constructType(type), null, false);
   }
 
-  /** Like {@link #ofUnchecked(Class)}, for a generic type. */
+  /// Like [#ofUnchecked(Class)], for a generic type.
   public static <T> JacksonCodec<T> ofUnchecked(TypeReference<T> type) {
     return new JacksonCodec<>(DEFAULT_MAPPER, DEFAULT_MAPPER.constructType(type), null, false);
   }
@@ -251,19 +237,17 @@ public final class JacksonCodec<T> implements Codec<T> {
         mapper, type, new JsonTypeChecker.Check(mapper, type, false, hashedSets).require(), true);
   }
 
-  /**
-   * Returns a codec that decodes a command alike in every JVM, as {@link #stable(Class)} does.
-   *
-   * <p>Without this option, a {@code Set} is decoded as a {@code HashSet}, whose order can differ
-   * between replicas, and a map with thousands of similar keys can be refused by only some of them.
-   * With it, a {@code Set} keeps the order in which it was written. Encoding does not change.
-   *
-   * <p>An existing service can adopt the option in a rolling upgrade if neither its state nor its
-   * replies depend on the order of a decoded {@code Set}.
-   *
-   * @return a new codec
-   * @throws IllegalStateException if the mapper's {@code JsonFactory} does not support {@code copy}
-   */
+  /// Returns a codec that decodes a command alike in every JVM, as [#stable(Class)] does.
+  ///
+  /// Without this option, a `Set` is decoded as a `HashSet`, whose order can differ between
+  /// replicas, and a map with thousands of similar keys can be refused by only some of them. With
+  /// it, a `Set` keeps the order in which it was written. Encoding does not change.
+  ///
+  /// An existing service can adopt the option in a rolling upgrade if neither its state nor its
+  /// replies depend on the order of a decoded `Set`.
+  ///
+  /// @return a new codec
+  /// @throws IllegalStateException if the mapper's `JsonFactory` does not support `copy`
   public JacksonCodec<T> withStableDecoding() {
     ObjectMapper stable = JsonMappers.forStableDecoding(mapper);
     JsonTypeChecker.Check check = typeCheck;
@@ -274,19 +258,17 @@ public final class JacksonCodec<T> implements Codec<T> {
         mapper, stable, reader.getValueType(), writer, check, comparesSnapshots);
   }
 
-  /**
-   * Returns a codec that leaves out properties whose value is null. A command with a new, unset
-   * field then keeps its old encoding, so that members without that field can decode it. Null
-   * values in maps and lists are kept, and snapshots do not change.
-   *
-   * <p>Do not add this option to an existing reply codec, because all replicas must encode a reply
-   * alike. A checked codec still writes the null of a field that has an initial value.
-   *
-   * @return a new codec
-   * @throws IllegalStateException if the mapper's {@code JsonFactory} does not support {@code copy}
-   * @throws IllegalArgumentException if the type is checked, and an omitted null would not read
-   *     back
-   */
+  /// Returns a codec that leaves out properties whose value is null. A command with a new, unset
+  /// field then keeps its old encoding, so that members without that field can decode it. Null
+  /// values in maps and lists are kept, and snapshots do not change.
+  ///
+  /// Do not add this option to an existing reply codec, because all replicas must encode a reply
+  /// alike. A checked codec still writes the null of a field that has an initial value.
+  ///
+  /// @return a new codec
+  /// @throws IllegalStateException if the mapper's `JsonFactory` does not support `copy`
+  /// @throws IllegalArgumentException if the type is checked, and an omitted null would not read
+  ///   back
   @SuppressWarnings("ReferenceEquality") // compares identities
   public JacksonCodec<T> omittingNulls() {
     JsonTypeChecker.Check check = typeCheck;
@@ -304,17 +286,15 @@ public final class JacksonCodec<T> implements Codec<T> {
         comparesSnapshots);
   }
 
-  /**
-   * Returns a codec with which a caller skips the unknown properties of a reply, so that it
-   * survives a field that a newer service has added. As the codec of a request or a table, the
-   * result still rejects them, so a table and a reply may share it. Encoding does not change.
-   *
-   * <p><b>A caller that sends such a value back erases the fields that it skipped.</b> An unknown
-   * enum constant or subtype still fails. A new field in a command's reply still needs a guard,
-   * because all replicas must reply alike.
-   *
-   * @return a new codec, which takes no further options
-   */
+  /// Returns a codec with which a caller skips the unknown properties of a reply, so that it
+  /// survives a field that a newer service has added. As the codec of a request or a table, the
+  /// result still rejects them, so a table and a reply may share it. Encoding does not change.
+  ///
+  /// **A caller that sends such a value back erases the fields that it skipped.** An unknown enum
+  /// constant or subtype still fails. A new field in a command's reply still needs a guard, because
+  /// all replicas must reply alike.
+  ///
+  /// @return a new codec, which takes no further options
   public Codec<T> withLenientReplies() {
     return new Codec<>() {
       @Override
@@ -346,7 +326,7 @@ public final class JacksonCodec<T> implements Codec<T> {
     };
   }
 
-  /** Refuses the maps and sets whose order only a snapshot preserves. */
+  /// Refuses the maps and sets whose order only a snapshot preserves.
   @Override
   public void checkType() {
     if (typeCheck != null) {
@@ -404,13 +384,11 @@ public final class JacksonCodec<T> implements Codec<T> {
     }
   }
 
-  /**
-   * Returns a codec with the same encoding that also reads numbers, strings and map keys of any
-   * length and content, and skips a record's computed properties. It also reads a permitted subtype
-   * that {@code @JsonSubTypes} omits, if the type IDs are names and there is no {@code
-   * defaultImpl}. Unknown properties still fail, because an old version would otherwise erase a new
-   * field when it rewrites the value.
-   */
+  /// Returns a codec with the same encoding that also reads numbers, strings and map keys of any
+  /// length and content, and skips a record's computed properties. It also reads a permitted
+  /// subtype that `@JsonSubTypes` omits, if the type IDs are names and there is no `defaultImpl`.
+  /// Unknown properties still fail, because an old version would otherwise erase a new field when
+  /// it rewrites the value.
   @Override
   public Codec<T> forStorage() {
     return Codec.of(this::encode, bytes -> decodeWith(lenientReader(), bytes));
@@ -447,22 +425,20 @@ public final class JacksonCodec<T> implements Codec<T> {
     return result;
   }
 
-  /**
-   * Returns a snapshot that writes a value as JSON, for {@code Snapshottable.snapshot}. Maps and
-   * sets keep their iteration order.
-   *
-   * <p>The snapshot is read back. If it is unreadable, or differs from the state in contents or
-   * order, {@code writeTo} throws an {@link IOException}, and the node keeps its log. An unchecked
-   * codec does not compare. Fields that are {@code transient} or ignored by a Jackson annotation
-   * are never compared.
-   *
-   * <p>The check needs memory for the JSON and for another copy of the state. If the heap is too
-   * small for that, the snapshot is accepted with a warning.
-   *
-   * @param state the live state, or a copy if the snapshot is declared {@linkplain
-   *     StateSnapshot#isolated isolated}
-   * @return the snapshot
-   */
+  /// Returns a snapshot that writes a value as JSON, for `Snapshottable.snapshot`. Maps and sets
+  /// keep their iteration order.
+  ///
+  /// The snapshot is read back. If it is unreadable, or differs from the state in contents or
+  /// order, `writeTo` throws an [IOException], and the node keeps its log. An unchecked codec does
+  /// not compare. Fields that are `transient` or ignored by a Jackson annotation are never
+  /// compared.
+  ///
+  /// The check needs memory for the JSON and for another copy of the state. If the heap is too
+  /// small for that, the snapshot is accepted with a warning.
+  ///
+  /// @param state the live state, or a copy if the snapshot is declared
+  ///   [isolated][StateSnapshot#isolated]
+  /// @return the snapshot
   public StateSnapshot snapshotOf(T state) {
     return checker.checking(
         out ->
@@ -498,16 +474,14 @@ public final class JacksonCodec<T> implements Codec<T> {
         : "the JSON snapshot would not restore the state: state" + difference;
   }
 
-  /**
-   * Reads a snapshot, for {@code Snapshottable.restore}. Leaves the stream open.
-   *
-   * <p>Collections get their declared types. A {@code Map} becomes a {@code LinkedHashMap} and a
-   * {@code Set} a {@code LinkedHashSet}, so declare a collection that must stay sorted as sorted.
-   *
-   * @param json the output of {@link #snapshotOf}, from this or an earlier release
-   * @return the value
-   * @throws IOException if the stream fails, or does not hold exactly one non-null value
-   */
+  /// Reads a snapshot, for `Snapshottable.restore`. Leaves the stream open.
+  ///
+  /// Collections get their declared types. A `Map` becomes a `LinkedHashMap` and a `Set` a
+  /// `LinkedHashSet`, so declare a collection that must stay sorted as sorted.
+  ///
+  /// @param json the output of [#snapshotOf], from this or an earlier release
+  /// @return the value
+  /// @throws IOException if the stream fails, or does not hold exactly one non-null value
   public T read(InputStream json) throws IOException {
     return readWith(readerFor(snapshotMapper(), reader.getValueType()), json);
   }

@@ -29,12 +29,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Function;
 
-/**
- * Reads and writes {@code java.time} values as the ISO 8601 text of their {@code toString}. Jackson
- * writes the same text for a map's key without any module.
- */
+/// Reads and writes `java.time` values as the ISO 8601 text of their `toString`. Jackson writes the
+/// same text for a map's key without any module.
 final class JavaTimeJson {
-  /** Unlike {@link YearMonth#parse(CharSequence)}, this reads what toString gives after 9999. */
+  /// Unlike [YearMonth#parse(CharSequence)], this reads what toString gives after 9999.
   private static final DateTimeFormatter YEAR_MONTH =
       new DateTimeFormatterBuilder().parseLenient().appendPattern("u-MM").toFormatter(Locale.ROOT);
 
@@ -73,7 +71,7 @@ final class JavaTimeJson {
     return Map.entry(type, parser);
   }
 
-  /** A type ID names this private subclass, and Jackson finds a reader only by its exact class. */
+  /// A type ID names this private subclass, and Jackson finds a reader only by its exact class.
   @SuppressWarnings("unchecked")
   private static Class<ZoneId> regionClass() {
     return (Class<ZoneId>) ZoneId.ofOffset("UTC", ZoneOffset.UTC).getClass();

@@ -5,14 +5,12 @@ import com.fasterxml.jackson.core.util.BufferRecycler;
 import com.fasterxml.jackson.core.util.JsonRecyclerPools;
 import com.fasterxml.jackson.core.util.RecyclerPool;
 
-/**
- * Lets virtual threads share Jackson's buffers. By default, Jackson keeps a set for each thread,
- * which every virtual thread would allocate anew and hold while it waits for its reply.
- */
+/// Lets virtual threads share Jackson's buffers. By default, Jackson keeps a set for each thread,
+/// which every virtual thread would allocate anew and hold while it waits for its reply.
 enum JsonBufferPool implements RecyclerPool<BufferRecycler> {
   INSTANCE;
 
-  /** Installs the pool in the factory, and so in its later copies. */
+  /// Installs the pool in the factory, and so in its later copies.
   static void install(JsonFactory factory) {
     factory.setRecyclerPool(INSTANCE);
   }

@@ -30,17 +30,15 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Derives the mappers for stored data and for a codec's options from a codec's mapper.
- *
- * <p>The codec's own mapper is never changed, because replicas of all releases must encode and
- * decode commands alike. The derived mappers add nothing to the JSON, so that an older release can
- * read their output.
- */
+/// Derives the mappers for stored data and for a codec's options from a codec's mapper.
+///
+/// The codec's own mapper is never changed, because replicas of all releases must encode and decode
+/// commands alike. The derived mappers add nothing to the JSON, so that an older release can read
+/// their output.
 final class JsonMappers {
   private JsonMappers() {}
 
-  /** Returns a copy whose results depend only on the JSON, and not on the JVM that reads it. */
+  /// Returns a copy whose results depend only on the JSON, and not on the JVM that reads it.
   static ObjectMapper forStableDecoding(ObjectMapper mapper) {
     ObjectMapper copy = withoutNameTable(mapper);
     if (!choosesSetImplementation(mapper)) {
@@ -51,14 +49,14 @@ final class JsonMappers {
     return copy;
   }
 
-  /** Returns a copy that does not write properties whose value is null. */
+  /// Returns a copy that does not write properties whose value is null.
   static ObjectMapper omittingNulls(ObjectMapper mapper) {
     JsonInclude.Value inclusion = mapper.getSerializationConfig().getDefaultPropertyInclusion();
     return new ObjectMapper(mapper) {}.setDefaultPropertyInclusion(
         inclusion.withValueInclusion(JsonInclude.Include.NON_NULL));
   }
 
-  /** Returns a copy for stable decoding that also reads as much of its own output as possible. */
+  /// Returns a copy for stable decoding that also reads as much of its own output as possible.
   static ObjectMapper forSnapshots(ObjectMapper mapper) {
     try {
       return forOwnOutput(forStableDecoding(mapper)).registerModule(computedPropertyOmitter());
@@ -68,11 +66,9 @@ final class JsonMappers {
     }
   }
 
-  /**
-   * Returns a copy that reads as much of the mapper's output as possible, into the same classes.
-   *
-   * @throws IllegalStateException if the mapper's factory cannot be copied
-   */
+  /// Returns a copy that reads as much of the mapper's output as possible, into the same classes.
+  ///
+  /// @throws IllegalStateException if the mapper's factory cannot be copied
   static ObjectMapper forOwnOutput(ObjectMapper mapper) {
     ObjectMapper copy = withoutNameTable(mapper);
     // Jackson applies these limits only when it reads. A new builder has none on the document.
@@ -92,7 +88,7 @@ final class JsonMappers {
             .setDeserializerModifier(new ComputedPropertySkipper(copy.getSerializationConfig())));
   }
 
-  /** Like {@link #forOwnOutput}, for table values and replies, whose subtypes may be unlisted. */
+  /// Like [#forOwnOutput], for table values and replies, whose subtypes may be unlisted.
   static ObjectMapper forStoredValues(ObjectMapper mapper) {
     ObjectMapper copy = forOwnOutput(mapper);
     // A new handler runs first, so it could overrule one of the application's.
@@ -101,7 +97,7 @@ final class JsonMappers {
         : copy;
   }
 
-  /** Returns a copy that writes only a value's own data, and writes it alike on every JDK. */
+  /// Returns a copy that writes only a value's own data, and writes it alike on every JDK.
   static ObjectMapper forStableEncoding(ObjectMapper mapper) {
     ObjectMapper copy = omittingNulls(mapper);
     // The digits of Double.toString and Float.toString changed in JDK 19.
@@ -114,11 +110,9 @@ final class JsonMappers {
         .registerModule(SetSortingSerializer.module(copy));
   }
 
-  /**
-   * Returns a copy that also stores the types that only a checked codec accepts. Every type that an
-   * earlier release accepts keeps its bytes. An unchecked codec must not use the copy, because its
-   * writes must fail wherever they fail on a member of an earlier release.
-   */
+  /// Returns a copy that also stores the types that only a checked codec accepts. Every type that
+  /// an earlier release accepts keeps its bytes. An unchecked codec must not use the copy, because
+  /// its writes must fail wherever they fail on a member of an earlier release.
   static ObjectMapper forCheckedTypes(ObjectMapper mapper) {
     ObjectMapper copy = new ObjectMapper(mapper) {};
     return copy.setAnnotationIntrospector(new ImplicitAnnotations())
@@ -162,7 +156,7 @@ final class JsonMappers {
     }
   }
 
-  /** Returns the properties that Jackson derives from a record's methods, such as {@code isX()}. */
+  /// Returns the properties that Jackson derives from a record's methods, such as `isX()`.
   private static List<BeanPropertyDefinition> computedProperties(BeanDescription bean) {
     if (!bean.getBeanClass().isRecord()) {
       return List.of();
@@ -176,7 +170,7 @@ final class JsonMappers {
         .toList();
   }
 
-  /** Omits computed properties, unless an annotation asks for them. */
+  /// Omits computed properties, unless an annotation asks for them.
   private static final class ComputedPropertyOmitter extends BeanSerializerModifier {
     private static final long serialVersionUID = 1;
 
@@ -195,7 +189,7 @@ final class JsonMappers {
     }
   }
 
-  /** Skips computed properties, which tables and the snapshots of older releases contain. */
+  /// Skips computed properties, which tables and the snapshots of older releases contain.
   private static final class ComputedPropertySkipper extends BeanDeserializerModifier {
     private static final long serialVersionUID = 1;
 

@@ -68,26 +68,24 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Refuses a type unless its values are known to read back unchanged. It follows the declared types
- * of the application's properties, their elements and their subtypes. Every other type, and every
- * annotation of Jackson, must be in {@link AcceptedJson}. The application's own serializers,
- * deserializers and constructors are trusted.
- *
- * <p>Some accepted types have values that would still change. Each step of the search therefore
- * returns the {@link ValueCheck} that finds those in its part of a value.
- *
- * <p>In a static initializer, the check skips the fields of subtypes, initial values and decoding,
- * because checking those initializes the application's classes. The whole check then becomes one of
- * the {@link DeferredChecks}.
- *
- * <p>A {@link Check} is thread-safe. An instance of this class serves one pass on one thread.
- */
+/// Refuses a type unless its values are known to read back unchanged. It follows the declared types
+/// of the application's properties, their elements and their subtypes. Every other type, and every
+/// annotation of Jackson, must be in [AcceptedJson]. The application's own serializers,
+/// deserializers and constructors are trusted.
+///
+/// Some accepted types have values that would still change. Each step of the search therefore
+/// returns the [ValueCheck] that finds those in its part of a value.
+///
+/// In a static initializer, the check skips the fields of subtypes, initial values and decoding,
+/// because checking those initializes the application's classes. The whole check then becomes one
+/// of the [DeferredChecks].
+///
+/// A [Check] is thread-safe. An instance of this class serves one pass on one thread.
 final class JsonTypeChecker {
-  /** Bounds the search, because a generic type can refer to ever larger forms of itself. */
+  /// Bounds the search, because a generic type can refer to ever larger forms of itself.
   private static final int MAX_TYPES = 1_000;
 
-  /** Jackson reads the text of a {@code Date} only in these years. */
+  /// Jackson reads the text of a `Date` only in these years.
   private static final long MIN_DATE_MILLIS = Instant.parse("0001-01-01T00:00:00Z").toEpochMilli();
 
   private static final long MAX_DATE_MILLIS =
@@ -102,18 +100,16 @@ final class JsonTypeChecker {
           "java.util.Calendar",
           "OffsetDateTime");
 
-  /** Has entries only for the types that the program's source passes to a codec. */
+  /// Has entries only for the types that the program's source passes to a codec.
   private static final Map<Check, ValueCheck> PASSED = new ConcurrentHashMap<>();
 
-  /**
-   * The whole check of one type.
-   *
-   * @param reorders whether to refuse the maps and sets whose order only a snapshot keeps
-   * @param hashedSets the declared types that the codec decodes, and writes, in hash order
-   */
+  /// The whole check of one type.
+  ///
+  /// @param reorders whether to refuse the maps and sets whose order only a snapshot keeps
+  /// @param hashedSets the declared types that the codec decodes, and writes, in hash order
   record Check(ObjectMapper mapper, JavaType type, boolean reorders, Set<Class<?>> hashedSets)
       implements Runnable {
-    /** Runs as much of the check as is safe on this thread, and defers the rest. */
+    /// Runs as much of the check as is safe on this thread, and defers the rest.
     Check require() {
       if (PASSED.containsKey(this)) {
         return this;
@@ -132,10 +128,8 @@ final class JsonTypeChecker {
       PASSED.put(this, new JsonTypeChecker(this, true).checkOrThrow());
     }
 
-    /**
-     * Returns null in a static initializer. Never refuses the type, because a command may be the
-     * first to use a constant whose check is still deferred.
-     */
+    /// Returns null in a static initializer. Never refuses the type, because a command may be the
+    /// first to use a constant whose check is still deferred.
     @Nullable ValueCheck valueCheck() {
       ValueCheck known = PASSED.get(this);
       return known != null || DeferredChecks.isInStaticInitializer()
@@ -208,7 +202,7 @@ final class JsonTypeChecker {
     }
   }
 
-  /** Checks a type that occurs in a field, or at the top level if {@code field} is null. */
+  /// Checks a type that occurs in a field, or at the top level if `field` is null.
   private ValueCheck check(JavaType type, @Nullable BeanPropertyWriter field) {
     if (type instanceof ResolvedRecursiveType) {
       return NONE;
@@ -379,7 +373,7 @@ final class JsonTypeChecker {
         : NONE;
   }
 
-  /** Returns whether equal values of a type have the same hash code in every JVM. */
+  /// Returns whether equal values of a type have the same hash code in every JVM.
   private boolean hashesAlike(
       JavaType type, @Nullable BeanPropertyWriter field, Set<JavaType> seen) {
     Class<?> raw = type.getRawClass();
@@ -532,7 +526,7 @@ final class JsonTypeChecker {
     ValueCheck run() throws JsonMappingException;
   }
 
-  /** Checks the inside of a type once. A type that contains itself gets a forward reference. */
+  /// Checks the inside of a type once. A type that contains itself gets a forward reference.
   private ValueCheck visit(JavaType type, Visit visit) throws JsonMappingException {
     if (!visited.containsKey(type) && visited.size() < MAX_TYPES) {
       visited.put(type, value -> Objects.requireNonNull(visited.get(type)).check(value));
@@ -649,7 +643,7 @@ final class JsonTypeChecker {
             : report(field, problem, isUnknown));
   }
 
-  /** Returns the concrete classes that are listed or permitted, with any name that they declare. */
+  /// Returns the concrete classes that are listed or permitted, with any name that they declare.
   private List<NamedType> subtypesOf(JavaType type, @Nullable BeanPropertyWriter field) {
     // An abstract class is never written, so its subclass may inherit its name.
     return PermittedSubtypeResolver.withPermitted(
@@ -679,7 +673,7 @@ final class JsonTypeChecker {
             && Stream.of(type.getPermittedSubclasses()).allMatch(JsonTypeChecker::isClosed));
   }
 
-  /** Jackson deduces a subtype only from a property that rules out every other one. */
+  /// Jackson deduces a subtype only from a property that rules out every other one.
   private void checkDeduction(
       JavaType type,
       JsonTypeInfo.Value info,
@@ -715,7 +709,7 @@ final class JsonTypeChecker {
         }));
   }
 
-  /** Checks the formats in which a property's position or value stands for its name or type. */
+  /// Checks the formats in which a property's position or value stands for its name or type.
   private void checkFormat(
       BeanDescription bean,
       JsonTypeInfo.@Nullable Value info,
@@ -784,7 +778,7 @@ final class JsonTypeChecker {
     }
   }
 
-  /** Without a setter or a creator, Jackson sets a field only if it has the property's name. */
+  /// Without a setter or a creator, Jackson sets a field only if it has the property's name.
   private boolean isReadBack(BeanDescription bean, Field field, BeanPropertyDefinition property) {
     BeanDescription reading = mapper.getDeserializationConfig().introspect(bean.getType());
     boolean hasMutator =
@@ -801,7 +795,7 @@ final class JsonTypeChecker {
         || bean.getClassAnnotations().has(JsonDeserialize.class);
   }
 
-  /** Jackson writes many types that it cannot read, and a command that reads such a row halts. */
+  /// Jackson writes many types that it cannot read, and a command that reads such a row halts.
   private void checkDecodable(
       JavaType type, @Nullable BeanPropertyWriter field, List<BeanPropertyWriter> properties) {
     if (!mayInitializeClasses || hasOwnReader(field)) {
@@ -895,7 +889,7 @@ final class JsonTypeChecker {
         : NONE;
   }
 
-  /** Returns null if the omitted property reads back as null. */
+  /// Returns null if the omitted property reads back as null.
   private @Nullable String effectOfOmitting(
       JavaType owner, BeanPropertyWriter property, @Nullable BeanPropertyWriter enclosing) {
     if (isDeduced(typeInfo(owner, enclosing))) {

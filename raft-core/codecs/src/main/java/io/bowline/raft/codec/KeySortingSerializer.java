@@ -16,9 +16,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/**
- * Sorts a map by the text of its keys if those are accepted but not comparable, as currencies are.
- */
+/// Sorts a map by the text of its keys if those are accepted but not comparable, as currencies are.
 final class KeySortingSerializer extends ContainerDecorator<Map<?, ?>> {
   private static final long serialVersionUID = 1;
 

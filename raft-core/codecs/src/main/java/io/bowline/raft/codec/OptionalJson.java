@@ -25,10 +25,8 @@ import java.lang.reflect.Type;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Writes an {@code Optional} as its content or as null, and reads null and an absent component as
- * empty. Jackson's own module for this would be a further dependency of every application.
- */
+/// Writes an `Optional` as its content or as null, and reads null and an absent component as empty.
+/// Jackson's own module for this would be a further dependency of every application.
 final class OptionalJson extends SimpleModule {
   private static final long serialVersionUID = 1;
 
@@ -90,7 +88,7 @@ final class OptionalJson extends SimpleModule {
       return new Writer(this, property, ids, content);
     }
 
-    /** A class's field would read back as null if it were omitted. */
+    /// A class's field would read back as null if it were omitted.
     @Override
     public boolean isEmpty(SerializerProvider provider, Optional<?> value) {
       return value.isEmpty()
@@ -98,14 +96,14 @@ final class OptionalJson extends SimpleModule {
           && _property.getMember().getDeclaringClass().isRecord();
     }
 
-    /** At the top level, Jackson 2.21.0 would write a subtype with its interface's serializer. */
+    /// At the top level, Jackson 2.21.0 would write a subtype with its interface's serializer.
     @Override
     protected boolean _useStatic(
         SerializerProvider provider, BeanProperty property, JavaType content) {
       return false;
     }
 
-    /** No accepted annotation omits a present value. */
+    /// No accepted annotation omits a present value.
     @Override
     public Writer withContentInclusion(Object omitted, boolean omitsNull) {
       return this;

@@ -10,13 +10,11 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Resolves the type ID of a permitted subtype that {@code @JsonSubTypes} omits. Jackson writes such
- * a value, but cannot read it.
- *
- * <p>Jackson calls a handler only for an ID that is unknown and has no {@code defaultImpl}. Every
- * value that an earlier release can read therefore keeps its class.
- */
+/// Resolves the type ID of a permitted subtype that `@JsonSubTypes` omits. Jackson writes such a
+/// value, but cannot read it.
+///
+/// Jackson calls a handler only for an ID that is unknown and has no `defaultImpl`. Every value
+/// that an earlier release can read therefore keeps its class.
 final class PermittedSubtypeHandler extends DeserializationProblemHandler {
   @Override
   public @Nullable JavaType handleUnknownTypeId(
@@ -35,7 +33,7 @@ final class PermittedSubtypeHandler extends DeserializationProblemHandler {
     return mechanism == JsonTypeInfo.Id.NAME || mechanism == JsonTypeInfo.Id.SIMPLE_NAME;
   }
 
-  /** Returns the concrete classes below a sealed type, at any depth, without initializing them. */
+  /// Returns the concrete classes below a sealed type, at any depth, without initializing them.
   static Stream<Class<?>> permittedSubtypes(Class<?> type) {
     // An enum is sealed, and may be abstract, if one of its constants has a body.
     if (!type.isSealed() || type.isEnum()) {

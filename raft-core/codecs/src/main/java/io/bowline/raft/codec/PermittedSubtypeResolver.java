@@ -14,11 +14,9 @@ import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Adds the permitted subtypes that {@code @JsonSubTypes} omits to those that Jackson reads by name.
- * A listed subtype gains no second name, because a member of an earlier release could not decode a
- * command with that name. Jackson needs no list to write a subtype.
- */
+/// Adds the permitted subtypes that `@JsonSubTypes` omits to those that Jackson reads by name. A
+/// listed subtype gains no second name, because a member of an earlier release could not decode a
+/// command with that name. Jackson needs no list to write a subtype.
 final class PermittedSubtypeResolver extends StdSubtypeResolver {
   private static final long serialVersionUID = 1;
 
@@ -67,7 +65,7 @@ final class PermittedSubtypeResolver extends StdSubtypeResolver {
     return all;
   }
 
-  /** Returns null if the JSON has no type ID, neither written nor deduced. */
+  /// Returns null if the JSON has no type ID, neither written nor deduced.
   static JsonTypeInfo.@Nullable Value typeInfo(
       MapperConfig<?> config, Class<?> type, @Nullable AnnotatedMember property) {
     AnnotationIntrospector annotations = config.getAnnotationIntrospector();

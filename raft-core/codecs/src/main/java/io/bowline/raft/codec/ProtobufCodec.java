@@ -13,17 +13,15 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 
-/**
- * Encodes protobuf messages. Thread-safe.
- *
- * <p>{@link #encode} writes map fields in key order, because every replica must encode a reply to
- * the same bytes. {@link #decode} accepts 100 levels of nesting, and tables and replies may have
- * 1,000. For snapshots, use {@link #snapshotOf} and {@link #read} instead.
- *
- * @param <T> the generated message class
- */
+/// Encodes protobuf messages. Thread-safe.
+///
+/// [#encode] writes map fields in key order, because every replica must encode a reply to the same
+/// bytes. [#decode] accepts 100 levels of nesting, and tables and replies may have 1,000. For
+/// snapshots, use [#snapshotOf] and [#read] instead.
+///
+/// @param <T> the generated message class
 public final class ProtobufCodec<T extends MessageLite> implements Codec<T> {
-  /** Bounds the stack that the recursive parser needs. */
+  /// Bounds the stack that the recursive parser needs.
   private static final int MAX_STORED_DEPTH = 1000;
 
   private final Parser<T> parser;
@@ -33,7 +31,7 @@ public final class ProtobufCodec<T extends MessageLite> implements Codec<T> {
     this.parser = parser;
   }
 
-  /** Returns a codec for one message class, as in {@code ProtobufCodec.of(Order.parser())}. */
+  /// Returns a codec for one message class, as in `ProtobufCodec.of(Order.parser())`.
   public static <T extends MessageLite> ProtobufCodec<T> of(Parser<T> parser) {
     return new ProtobufCodec<>(Objects.requireNonNull(parser, "parser"));
   }
@@ -73,19 +71,16 @@ public final class ProtobufCodec<T extends MessageLite> implements Codec<T> {
         });
   }
 
-  /**
-   * Returns a snapshot of a message, for {@code Snapshottable.snapshot}. Map fields keep their
-   * iteration order. The snapshot is {@linkplain StateSnapshot#isIsolated isolated}, because a
-   * message is immutable.
-   *
-   * <p>The snapshot is read back. If it is unreadable or differs from the state, {@code writeTo}
-   * throws an {@link IOException}, and the node keeps its log. The check needs memory for the bytes
-   * and for another copy of the message. If the heap is too small for that, the snapshot is
-   * accepted with a warning.
-   *
-   * @param state the state, with at most 1,000 levels of nesting
-   * @return the snapshot
-   */
+  /// Returns a snapshot of a message, for `Snapshottable.snapshot`. Map fields keep their iteration
+  /// order. The snapshot is [isolated][StateSnapshot#isIsolated], because a message is immutable.
+  ///
+  /// The snapshot is read back. If it is unreadable or differs from the state, `writeTo` throws an
+  /// [IOException], and the node keeps its log. The check needs memory for the bytes and for
+  /// another copy of the message. If the heap is too small for that, the snapshot is accepted with
+  /// a warning.
+  ///
+  /// @param state the state, with at most 1,000 levels of nesting
+  /// @return the snapshot
   public StateSnapshot snapshotOf(T state) {
     return StateSnapshot.isolated(
         checker.checking(
@@ -97,13 +92,11 @@ public final class ProtobufCodec<T extends MessageLite> implements Codec<T> {
                         + " message, and strings with an unpaired surrogate"));
   }
 
-  /**
-   * Reads a snapshot, for {@code Snapshottable.restore}. Leaves the stream open.
-   *
-   * @param in the output of {@link #snapshotOf} or {@link #encode}
-   * @return the message
-   * @throws IOException if the stream fails, or does not hold a valid message
-   */
+  /// Reads a snapshot, for `Snapshottable.restore`. Leaves the stream open.
+  ///
+  /// @param in the output of [#snapshotOf] or [#encode]
+  /// @return the message
+  /// @throws IOException if the stream fails, or does not hold a valid message
   public T read(InputStream in) throws IOException {
     return readStored(CodedInputStream.newInstance(in));
   }

@@ -26,21 +26,19 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/**
- * Sorts the sets whose iteration order differs between JVMs: those of {@code Set.of} and {@code
- * Set.copyOf}, and a {@code HashSet} of enums or of records that contain one. It matches the exact
- * class, because every other collection must keep the bytes that earlier releases wrote.
- *
- * <p>Elements need not be comparable. Jackson's own serializer writes the set to a buffer, and the
- * elements are then sorted by their JSON text.
- */
+/// Sorts the sets whose iteration order differs between JVMs: those of `Set.of` and `Set.copyOf`,
+/// and a `HashSet` of enums or of records that contain one. It matches the exact class, because
+/// every other collection must keep the bytes that earlier releases wrote.
+///
+/// Elements need not be comparable. Jackson's own serializer writes the set to a buffer, and the
+/// elements are then sorted by their JSON text.
 final class SetSortingSerializer extends ContainerDecorator<Collection<?>> {
   private static final long serialVersionUID = 1;
 
   private static final List<Class<?>> RANDOMIZED_SETS =
       List.of(Set.of(1, 2).getClass(), Set.of(1, 2, 3).getClass());
 
-  /** Null comes first, as it does in a {@code HashSet}. */
+  /// Null comes first, as it does in a `HashSet`.
   private static final Comparator<String> ORDER =
       Comparator.comparing((String json) -> !json.equals("null"))
           .thenComparing(Comparator.naturalOrder());
@@ -54,7 +52,7 @@ final class SetSortingSerializer extends ContainerDecorator<Collection<?>> {
     this.mapper = mapper;
   }
 
-  /** Returns the module to register with {@code mapper}. */
+  /// Returns the module to register with `mapper`.
   static SimpleModule module(ObjectMapper mapper) {
     return new SimpleModule("bowline-sorted-sets")
         .setSerializerModifier(
@@ -136,10 +134,8 @@ final class SetSortingSerializer extends ContainerDecorator<Collection<?>> {
     }
   }
 
-  /**
-   * Returns the text of each element of a JSON array without white space, and ignores what follows
-   * the array.
-   */
+  /// Returns the text of each element of a JSON array without white space, and ignores what follows
+  /// the array.
   private static List<String> split(String array) throws IOException {
     List<String> elements = new ArrayList<>();
     // Jackson refuses half a surrogate pair in a key, and only the offsets are needed.
@@ -154,10 +150,8 @@ final class SetSortingSerializer extends ContainerDecorator<Collection<?>> {
     return elements;
   }
 
-  /**
-   * Detects the IDs of {@code @JsonIdentityInfo}. A set with such IDs must not be sorted, because a
-   * reference that precedes its object may not decode.
-   */
+  /// Detects the IDs of `@JsonIdentityInfo`. A set with such IDs must not be sorted, because a
+  /// reference that precedes its object may not decode.
   private static final class ObjectIdDetector extends JsonGeneratorDelegate {
     private final JsonGenerator enclosing;
     private boolean hasObjectIds;
@@ -167,7 +161,7 @@ final class SetSortingSerializer extends ContainerDecorator<Collection<?>> {
       this.enclosing = enclosing;
     }
 
-    /** Jackson calls this before it writes an ID. An enclosing set must detect the ID too. */
+    /// Jackson calls this before it writes an ID. An enclosing set must detect the ID too.
     @Override
     public boolean canWriteObjectId() {
       hasObjectIds = true;

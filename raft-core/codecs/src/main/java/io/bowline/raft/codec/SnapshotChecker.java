@@ -16,29 +16,27 @@ import java.util.Enumeration;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads the snapshots of one codec back while they are written.
- *
- * <p>Bytes that are unreadable, or differ from the state, fail the snapshot. If the heap is too
- * small for the check, the snapshot is accepted with a warning: a failure would repeat on every
- * replica and for every later snapshot. Thread-safe.
- */
+/// Reads the snapshots of one codec back while they are written.
+///
+/// Bytes that are unreadable, or differ from the state, fail the snapshot. If the heap is too small
+/// for the check, the snapshot is accepted with a warning: a failure would repeat on every replica
+/// and for every later snapshot. Thread-safe.
 final class SnapshotChecker {
   private static final GuardedLogger LOG = GuardedLogger.of(SnapshotChecker.class);
 
-  /** Smaller snapshots do not cause a shortage of heap, so they are checked even after one. */
+  /// Smaller snapshots do not cause a shortage of heap, so they are checked even after one.
   private static final long ALWAYS_CHECKED_BYTES = 1 << 20;
 
-  /** Compares a state with its snapshot. */
+  /// Compares a state with its snapshot.
   interface Check {
-    /** Returns a description of the first difference, or null. Throws if it cannot read. */
+    /// Returns a description of the first difference, or null. Throws if it cannot read.
     @Nullable String difference(InputStream written, HeapReserve reserve) throws IOException;
   }
 
-  /** Larger snapshots are not checked. Lowered after a shortage, because each stalls the JVM. */
+  /// Larger snapshots are not checked. Lowered after a shortage, because each stalls the JVM.
   private volatile long maxBytes = Long.MAX_VALUE;
 
-  /** Returns a snapshot that writes {@code content} and then checks it. */
+  /// Returns a snapshot that writes `content` and then checks it.
   StateSnapshot checking(StateSnapshot content, Check check) {
     return out -> {
       RecordingStream bytes = new RecordingStream(out, maxBytes);
@@ -79,15 +77,13 @@ final class SnapshotChecker {
     SnapshotCheckReport.record(warning);
   }
 
-  /** Jackson wraps whatever a constructor or a setter throws. */
+  /// Jackson wraps whatever a constructor or a setter throws.
   private static boolean isOutOfMemory(Throwable failure) {
     return CauseChain.contains(failure, OutOfMemoryError.class);
   }
 
-  /**
-   * Forwards a snapshot's bytes and keeps a copy while they are within a limit. The copy is kept in
-   * chunks, because a snapshot may exceed the size limit of an array.
-   */
+  /// Forwards a snapshot's bytes and keeps a copy while they are within a limit. The copy is kept
+  /// in chunks, because a snapshot may exceed the size limit of an array.
   private static final class RecordingStream extends OutputStream {
     private final HeapReserve reserve = HeapReserve.acquire();
     private final Queue<byte[]> chunks = new ArrayDeque<>();
@@ -121,7 +117,7 @@ final class SnapshotChecker {
       target.flush();
     }
 
-    /** Returns the bytes written so far, and releases each chunk after it has been read. */
+    /// Returns the bytes written so far, and releases each chunk after it has been read.
     @SuppressWarnings("JdkObsolete") // SequenceInputStream requires an Enumeration.
     InputStream replay() {
       return new SequenceInputStream(

@@ -36,31 +36,27 @@ import java.util.SortedSet;
 import java.util.Spliterator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Compares a state with the copy that was read back from its JSON snapshot.
- *
- * <p>{@code equals} is not enough: it ignores the order of maps and sets, and many classes do not
- * define it. Comparing JSON is not enough either, because it hides whatever the mapper left out.
- * This class therefore walks both object graphs:
- *
- * <ul>
- *   <li>Arrays, collections and maps are compared by element, and by order if they define one.
- *   <li>Records and beans are compared by field, including private fields.
- *   <li>Other values are compared by {@code equals}, or by their JSON if they do not define it.
- * </ul>
- *
- * <p>A difference names positions and types but no values, because it is logged. An instance serves
- * one comparison on one thread.
- */
+/// Compares a state with the copy that was read back from its JSON snapshot.
+///
+/// `equals` is not enough: it ignores the order of maps and sets, and many classes do not define
+/// it. Comparing JSON is not enough either, because it hides whatever the mapper left out. This
+/// class therefore walks both object graphs:
+///
+/// - Arrays, collections and maps are compared by element, and by order if they define one.
+/// - Records and beans are compared by field, including private fields.
+/// - Other values are compared by `equals`, or by their JSON if they do not define it.
+///
+/// A difference names positions and types but no values, because it is logged. An instance serves
+/// one comparison on one thread.
 final class StateComparison {
-  /** How the instances of one class are compared: by {@code fields}, unless that is null. */
+  /// How the instances of one class are compared: by `fields`, unless that is null.
   private record Strategy(@Nullable List<Field> fields, boolean definesEquals) {}
 
   private final ObjectMapper mapper;
   private final HeapReserve reserve;
   private final Map<Class<?>, Strategy> strategies = new HashMap<>();
 
-  /** Maps the objects compared by field to their copies, so that the walk ends on a cycle. */
+  /// Maps the objects compared by field to their copies, so that the walk ends on a cycle.
   private final IdentityHashMap<Object, Object> visited = new IdentityHashMap<>();
 
   StateComparison(ObjectMapper mapper, HeapReserve reserve) {
@@ -68,7 +64,7 @@ final class StateComparison {
     this.reserve = reserve;
   }
 
-  /** Returns the path to the first difference, its cause and a remedy, or null if there is none. */
+  /// Returns the path to the first difference, its cause and a remedy, or null if there is none.
   @SuppressWarnings("ReferenceEquality") // compares identities
   @Nullable String difference(@Nullable Object written, @Nullable Object restored) {
     reserve.require();
@@ -119,7 +115,7 @@ final class StateComparison {
     return compareInstances(written, restored);
   }
 
-  /** A tree is read with the smallest type for each number, and converts it on access. */
+  /// A tree is read with the smallest type for each number, and converts it on access.
   private static boolean isSameLeaf(JsonNode written, JsonNode restored) {
     return written.equals(restored)
         || (written.isNumber()
@@ -132,7 +128,7 @@ final class StateComparison {
     return type != null && type != Comparator.naturalOrder().getClass();
   }
 
-  /** Returns the class of a sorted collection's comparator, or null for any other value. */
+  /// Returns the class of a sorted collection's comparator, or null for any other value.
   private static @Nullable Class<?> comparatorType(Object value) {
     Comparator<?> comparator;
     switch (value) {
@@ -169,7 +165,7 @@ final class StateComparison {
     return null;
   }
 
-  /** Pairs the elements by {@code equals}, and those that remain by their JSON. */
+  /// Pairs the elements by `equals`, and those that remain by their JSON.
   private @Nullable String compareInAnyOrder(Collection<?> written, Collection<?> restored) {
     Map<@Nullable Object, @Nullable Object> copies = new HashMap<>();
     for (Object copy : restored) {
@@ -234,7 +230,7 @@ final class StateComparison {
     return null;
   }
 
-  /** Whether the field holds a hash code that the copy has not computed yet. */
+  /// Whether the field holds a hash code that the copy has not computed yet.
   private static boolean isCachedHashCode(Field field, Object written, Object restored)
       throws IllegalAccessException {
     return field.getType() == int.class
@@ -267,7 +263,7 @@ final class StateComparison {
     }
   }
 
-  /** Returns the fields that a snapshot must keep, or null if the class's module hides one. */
+  /// Returns the fields that a snapshot must keep, or null if the class's module hides one.
   private @Nullable List<Field> stateFields(Class<?> type) {
     List<Field> fields = new ArrayList<>();
     for (Class<?> owner = type; owner != null; owner = owner.getSuperclass()) {
@@ -292,7 +288,7 @@ final class StateComparison {
         && !field.isSynthetic();
   }
 
-  /** Calls a record's accessor, or an annotation's attribute. */
+  /// Calls a record's accessor, or an annotation's attribute.
   static @Nullable Object invoke(Method accessor, Object target) {
     try {
       ClassUtil.checkAndFixAccess(accessor, false);
@@ -302,7 +298,7 @@ final class StateComparison {
     }
   }
 
-  /** Removes the fields that a Jackson annotation leaves out. */
+  /// Removes the fields that a Jackson annotation leaves out.
   private static void removeIgnored(ObjectMapper mapper, Class<?> type, List<Field> fields) {
     DeserializationConfig config = mapper.getDeserializationConfig();
     BeanDescription bean = config.introspect(mapper.constructType(type));
@@ -335,7 +331,7 @@ final class StateComparison {
         false);
   }
 
-  /** Returns a value's JSON, or an empty array if the mapper cannot write it. */
+  /// Returns a value's JSON, or an empty array if the mapper cannot write it.
   private byte[] json(@Nullable Object value) {
     try {
       return mapper.writer(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS).writeValueAsBytes(value);

@@ -11,13 +11,11 @@ import java.util.HexFormat;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/**
- * Reads JSON in UTF-8, and replaces each escaped surrogate with the character itself. Jackson
- * writes half a surrogate pair as an escape, but refuses that escape in a map key since 2.21.8 and
- * 2.22.4.
- */
+/// Reads JSON in UTF-8, and replaces each escaped surrogate with the character itself. Jackson
+/// writes half a surrogate pair as an escape, but refuses that escape in a map key since 2.21.8 and
+/// 2.22.4.
 final class SurrogateUnescaper extends Reader {
-  /** Also matches an escaped backslash, because its second character starts no escape. */
+  /// Also matches an escaped backslash, because its second character starts no escape.
   private static final Pattern ESCAPE =
       Pattern.compile("\\\\(?:\\\\|u([dD][89a-fA-F]\\p{XDigit}{2}))");
 
@@ -55,7 +53,7 @@ final class SurrogateUnescaper extends Reader {
     return digits == null ? "$0" : Character.toString(HexFormat.fromHexDigits(digits));
   }
 
-  /** Leaves the stream open, because it belongs to the caller. */
+  /// Leaves the stream open, because it belongs to the caller.
   @Override
   public void close() {}
 }

@@ -11,13 +11,11 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Finds a value that would read back changed although its type is accepted, such as a map with a
- * comparator. {@link JsonTypeChecker} composes one from the declared types, which Jackson's
- * serializers no longer know. Most types need none, and get {@link #NONE}.
- *
- * <p>A check runs after the value has been encoded, so the value has no cycle. Thread-safe.
- */
+/// Finds a value that would read back changed although its type is accepted, such as a map with a
+/// comparator. [JsonTypeChecker] composes one from the declared types, which Jackson's serializers
+/// no longer know. Most types need none, and get [#NONE].
+///
+/// A check runs after the value has been encoded, so the value has no cycle. Thread-safe.
 @FunctionalInterface
 @SuppressWarnings("ReferenceEquality") // NONE is recognized by its identity.
 interface ValueCheck {
@@ -35,7 +33,7 @@ interface ValueCheck {
     };
   }
 
-  /** Returns a check that applies this one to a part of a value that is not null. */
+  /// Returns a check that applies this one to a part of a value that is not null.
   default ValueCheck ofPart(Function<Object, @Nullable Object> part) {
     return this == NONE
         ? NONE
@@ -46,7 +44,7 @@ interface ValueCheck {
         };
   }
 
-  /** Returns a check that applies this one to a container's elements, or to a map's values. */
+  /// Returns a check that applies this one to a container's elements, or to a map's values.
   default ValueCheck ofElements() {
     return this == NONE
         ? NONE
@@ -61,7 +59,7 @@ interface ValueCheck {
         };
   }
 
-  /** Returns a check that applies this one to the instances of exactly one class. */
+  /// Returns a check that applies this one to the instances of exactly one class.
   default ValueCheck ofClass(Class<?> type) {
     return this == NONE
         ? NONE
@@ -72,7 +70,7 @@ interface ValueCheck {
         };
   }
 
-  /** Returns a check for values that no release stores: see {@link LossyWrites#refusal}. */
+  /// Returns a check for values that no release stores: see [LossyWrites#refusal].
   static ValueCheck refusing(Predicate<@Nullable Object> isLossy, String problem) {
     return value -> {
       if (isLossy.test(value)) {
@@ -81,7 +79,7 @@ interface ValueCheck {
     };
   }
 
-  /** Returns a check for values that earlier releases store: see {@link LossyWrites#report}. */
+  /// Returns a check for values that earlier releases store: see [LossyWrites#report].
   static ValueCheck reporting(Predicate<@Nullable Object> isLossy, String problem) {
     AtomicBoolean hasWarned = new AtomicBoolean();
     return value -> {

@@ -1,4 +1,4 @@
-/** Codecs for JSON and protobuf. {@code ProtobufCodec} needs your own protobuf-java. */
+/// Codecs for JSON and protobuf. `ProtobufCodec` needs your own protobuf-java.
 @NullMarked
 package io.bowline.raft.codec;
 

@@ -7,7 +7,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
-/** Checks that JSON works without protobuf, which is optional. */
+/// Checks that JSON works without protobuf, which is optional.
 @AnalyzeClasses(
     packages = "io.bowline.raft.codec",
     importOptions = ImportOption.DoNotIncludeTests.class)

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that the JSON and protobuf codecs are deterministic and strict. */
+/// Tests that the JSON and protobuf codecs are deterministic and strict.
 class CodecsTest {
   record Put(String key) {}
 
@@ -103,10 +103,8 @@ class CodecsTest {
     }
   }
 
-  /**
-   * Returns keys that differ only in the order of their four-byte groups after the third. Jackson
-   * gives them the same hash with every seed, if {@link #keysCollide}.
-   */
+  /// Returns keys that differ only in the order of their four-byte groups after the third. Jackson
+  /// gives them the same hash with every seed, if [#keysCollide].
   static Map<String, Long> collidingKeys() {
     List<String> groups = IntStream.range(0, 10).mapToObj("%03d/"::formatted).collect(toList());
     Random random = new Random(1);
@@ -118,7 +116,7 @@ class CodecsTest {
     return map;
   }
 
-  /** In later versions, collisions depend on a random seed. CI also runs the oldest version. */
+  /// In later versions, collisions depend on a random seed. CI also runs the oldest version.
   static boolean keysCollide() {
     return PackageVersion.VERSION.getMinorVersion() < 23;
   }

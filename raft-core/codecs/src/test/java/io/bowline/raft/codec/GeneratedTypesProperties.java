@@ -43,13 +43,11 @@ import java.util.stream.Stream;
 import net.jqwik.api.Example;
 import net.jqwik.api.Tag;
 
-/**
- * Compiles random types from {@link TypeGenerator}. If a codec accepts a type, each of its values
- * must fail at its write, or read back equal as a request, a row and a snapshot. So that the codec
- * cannot pass by refusing everything, it may refuse only what the generator marked as doubtful.
- *
- * <p>For a long run, set {@code -Dbowline.types} and {@code -Dbowline.properties.seed}.
- */
+/// Compiles random types from [TypeGenerator]. If a codec accepts a type, each of its values must
+/// fail at its write, or read back equal as a request, a row and a snapshot. So that the codec
+/// cannot pass by refusing everything, it may refuse only what the generator marked as doubtful.
+///
+/// For a long run, set `-Dbowline.types` and `-Dbowline.properties.seed`.
 @Tag("slow")
 class GeneratedTypesProperties {
   private static final int TYPES = Integer.getInteger("bowline.types", 300);
@@ -83,7 +81,7 @@ class GeneratedTypesProperties {
     }
   }
 
-  /** Returns whether {@code stable} accepts the type, and checks each codec that does. */
+  /// Returns whether `stable` accepts the type, and checks each codec that does.
   @SuppressWarnings("unchecked") // The source pairs the type with its values.
   private static boolean check(TypeGenerator.Sample sample, Class<?> compiled) throws Exception {
     var type = (TypeReference<Object>) compiled.getField("TYPE").get(null);
@@ -157,7 +155,7 @@ class GeneratedTypesProperties {
         .isTrue();
   }
 
-  /** Unlike equals, this compares the order of every ordered collection, and all fields. */
+  /// Unlike equals, this compares the order of every ordered collection, and all fields.
   private static boolean isSame(Object written, Object read) {
     if (written == null || read == null) {
       return written == null && read == null;

@@ -32,7 +32,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Pins the bytes of the types that only a checked codec stores. Never edit the JSON. */
+/// Pins the bytes of the types that only a checked codec stores. Never edit the JSON.
 class JavaTypesTest {
   sealed interface Shape {}
 

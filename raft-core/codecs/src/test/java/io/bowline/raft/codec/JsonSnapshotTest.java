@@ -41,7 +41,7 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** Tests which states {@link JacksonCodec} restores, and which snapshots fail. */
+/// Tests which states [JacksonCodec] restores, and which snapshots fail.
 class JsonSnapshotTest {
   record Stock(long unitCount, boolean isListed, @JsonProperty("n") String name) {
     public boolean isSoldOut() {

@@ -91,7 +91,7 @@ class JsonTypeCheckerTest {
     }
   }
 
-  /** Like many services, this one has constants after its codecs. */
+  /// Like many services, this one has constants after its codecs.
   static final class Shop {
     static final JacksonCodec<Basket> BASKETS = JacksonCodec.stable(Basket.class);
     static final byte[] EMPTY = BASKETS.encode(new Basket(null, null));
@@ -514,7 +514,7 @@ class JsonTypeCheckerTest {
         .contains("Invoice.gateway", "no gateway is configured");
   }
 
-  /** Returns the lines of the refusal that each name a problem, or none if nothing is refused. */
+  /// Returns the lines of the refusal that each name a problem, or none if nothing is refused.
   static List<String> problems(ThrowingCallable declaration) {
     Throwable thrown = catchThrowable(declaration);
     if (thrown == null) {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tests sealed types whose {@code @JsonSubTypes} omits a permitted subtype. */
+/// Tests sealed types whose `@JsonSubTypes` omits a permitted subtype.
 class PermittedSubtypesTest {
   private static final String UNKNOWN_ID = "Could not resolve type id";
 

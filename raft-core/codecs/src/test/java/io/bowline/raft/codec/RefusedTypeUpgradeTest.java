@@ -25,9 +25,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Reads rows that earlier releases wrote with types that are now refused. Never edit the JSON. */
+/// Reads rows that earlier releases wrote with types that are now refused. Never edit the JSON.
 class RefusedTypeUpgradeTest {
-  /** The row's type before and after its upgrade step. The latter is null if it has no step. */
+  /// The row's type before and after its upgrade step. The latter is null if it has no step.
   record Row(Class<?> before, Class<?> after, String json) {}
 
   static final class Hidden {
@@ -114,7 +114,7 @@ class RefusedTypeUpgradeTest {
 
   record FixedBasket(long id, Ignored unset) {}
 
-  /** No value of these fields ever read back, so a readable row has none of them. */
+  /// No value of these fields ever read back, so a readable row has none of them.
   record Unreadable(long id, Optional<String> a, Runnable b, Sized c) {}
 
   static final class Sized {
@@ -164,7 +164,7 @@ class RefusedTypeUpgradeTest {
     }
   }
 
-  /** Reads the row as a table does, and checks that writing it again gives the same bytes. */
+  /// Reads the row as a table does, and checks that writing it again gives the same bytes.
   private static <T> T rewrite(Codec<T> codec, String json) {
     T value = Codec.withStorageFallback(codec).decode(UTF_8.encode(json));
     assertThat(codec.encode(value)).asString(UTF_8).isEqualTo(json);

@@ -25,7 +25,7 @@ class SnapshotCheckerTest {
 
   record Point(int x) {}
 
-  /** Can be compared only after the application's restore has set the owner. */
+  /// Can be compared only after the application's restore has set the owner.
   static class Item {
     public int number;
     private String owner;
@@ -137,7 +137,7 @@ class SnapshotCheckerTest {
     return out -> out.write(new byte[bytes]);
   }
 
-  /** Returns what the node would learn from writing the snapshot: nothing if it is unchecked. */
+  /// Returns what the node would learn from writing the snapshot: nothing if it is unchecked.
   private static String resultOf(StateSnapshot snapshot) throws Exception {
     List<String> results = new ArrayList<>();
     SnapshotCheckReport report = SnapshotCheckReport.begin();

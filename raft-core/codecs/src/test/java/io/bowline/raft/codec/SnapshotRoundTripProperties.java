@@ -37,7 +37,7 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.Tuple;
 import net.jqwik.api.constraints.IntRange;
 
-/** A snapshot restores the same contents in the same order, or writing it fails. */
+/// A snapshot restores the same contents in the same order, or writing it fails.
 class SnapshotRoundTripProperties {
   record Numbers(long whole, double real, float single, BigInteger big, BigDecimal decimal) {}
 
@@ -121,7 +121,7 @@ class SnapshotRoundTripProperties {
     }
   }
 
-  /** Lists of any Java strings, including control characters and unpaired surrogates. */
+  /// Lists of any Java strings, including control characters and unpaired surrogates.
   @Provide
   Arbitrary<List<String>> texts() {
     Arbitrary<Integer> units =

@@ -21,7 +21,7 @@ import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Pins the bytes of {@link JacksonCodec#stable}, which databases hold. Never edit the JSON. */
+/// Pins the bytes of [JacksonCodec#stable], which databases hold. Never edit the JSON.
 class StableJsonTest {
   record Flag() {
     public boolean isSet() {

@@ -31,7 +31,7 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Pins the bytes of sets, which databases hold. Never edit the JSON. */
+/// Pins the bytes of sets, which databases hold. Never edit the JSON.
 class StableSetsTest {
   private static final Set<String> WORDS = Set.of("one", "two", "three", "four", "five", "six");
   private static final String SORTED_WORDS = "['five','four','one','six','three','two']";
@@ -169,7 +169,7 @@ class StableSetsTest {
         .hasRootCauseInstanceOf(StreamConstraintsException.class);
   }
 
-  /** A stack overflow would halt even a service that rejects exceptions. */
+  /// A stack overflow would halt even a service that rejects exceptions.
   @Test
   void cycleThroughASortedSetFailsAtTheNestingLimit() {
     Team team = new Team();

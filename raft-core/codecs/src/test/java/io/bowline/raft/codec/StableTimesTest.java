@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Pins the bytes of {@code java.time} values, which databases hold. Never edit the golden file. */
+/// Pins the bytes of `java.time` values, which databases hold. Never edit the golden file.
 class StableTimesTest {
   record Times(
       Map<LocalDate, Duration> byDate,

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tests that a service can read back the table values and replies that it wrote. */
+/// Tests that a service can read back the table values and replies that it wrote.
 class StoredValuesTest {
   record Stock(Map<String, Long> counts, BigDecimal worth, Set<String> tags) {}
 

@@ -3,16 +3,14 @@ package io.bowline.raft.codec;
 import java.util.List;
 import java.util.Random;
 
-/**
- * Writes the Java source of a random type, and of a method that returns random values of it.
- *
- * <p>A part is a line of "type | value" or "type | value | declarations". In it, {@code $N} is a
- * new name, {@code $T} and {@code $V} are an inner type and one of its values, and {@code $K} and
- * {@code $Y} are a type of keys and a key. A part that starts with "?" is doubtful, so a codec may
- * refuse its type. A value that calls {@code doubt} may fail at its write.
- */
+/// Writes the Java source of a random type, and of a method that returns random values of it.
+///
+/// A part is a line of "type | value" or "type | value | declarations". In it, `$N` is a new name,
+/// `$T` and `$V` are an inner type and one of its values, and `$K` and `$Y` are a type of keys and
+/// a key. A part that starts with "?" is doubtful, so a codec may refuse its type. A value that
+/// calls `doubt` may fail at its write.
 final class TypeGenerator {
-  /** The superclass of every sample. */
+  /// The superclass of every sample.
   static final String VALUES =
       """
       import java.util.*;
@@ -178,10 +176,10 @@ final class TypeGenerator {
           .lines()
           .toList();
 
-  /** The source of one class, and whether a codec may refuse its type. */
+  /// The source of one class, and whether a codec may refuse its type.
   record Sample(String source, boolean isDoubtful) {}
 
-  /** A type, and a call that returns one of its values. */
+  /// A type, and a call that returns one of its values.
   private record Part(String type, String value) {}
 
   private final Random random;
@@ -193,7 +191,7 @@ final class TypeGenerator {
     this.random = random;
   }
 
-  /** The first samples have each composite around a string, so that every run tries them all. */
+  /// The first samples have each composite around a string, so that every run tries them all.
   Sample sample(int index) {
     Part root =
         index < COMPOSITES.size()
@@ -210,7 +208,7 @@ final class TypeGenerator {
     return new Sample(source, isDoubtful);
   }
 
-  /** Draws a doubtful part less often, so that most types are accepted. */
+  /// Draws a doubtful part less often, so that most types are accepted.
   private String pick(List<String> parts) {
     String part = parts.get(random.nextInt(parts.size()));
     return part.startsWith("?") && random.nextBoolean() ? pick(parts) : part;

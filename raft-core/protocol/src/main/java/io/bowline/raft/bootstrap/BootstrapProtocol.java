@@ -14,22 +14,20 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One replica's side of the protocol by which the initial members agree on the group's first
- * membership, the <em>bootstrap record</em> (identity.md rules 1 to 10). Inputs are handshake
- * messages and completed writes; outputs are {@link BootstrapEffect}s.
- *
- * <p>A replica starts {@code FRESH}. The first member of the initial list collects every member's
- * incarnation into a record. Each member persists that record ({@code WRITTEN}), and becomes {@code
- * COMPLETE} once all others report the same one. A {@code JOINING} replica skips these steps and
- * adopts the record of the group that adds it. After completion, this class still rejects peers
- * with a different record.
- *
- * <p>At most one write is pending at a time. Not thread-safe. The class is not final so that tests
- * can disable single rules.
- */
+/// One replica's side of the protocol by which the initial members agree on the group's first
+/// membership, the *bootstrap record* (identity.md rules 1 to 10). Inputs are handshake messages
+/// and completed writes; outputs are [BootstrapEffect]s.
+///
+/// A replica starts `FRESH`. The first member of the initial list collects every member's
+/// incarnation into a record. Each member persists that record (`WRITTEN`), and becomes `COMPLETE`
+/// once all others report the same one. A `JOINING` replica skips these steps and adopts the record
+/// of the group that adds it. After completion, this class still rejects peers with a different
+/// record.
+///
+/// At most one write is pending at a time. Not thread-safe. The class is not final so that tests
+/// can disable single rules.
 public class BootstrapProtocol {
-  /** The status of a replica that waits for {@link #onPermissionGranted}. */
+  /// The status of a replica that waits for [#onPermissionGranted].
   public static final String AWAITS_PERMISSION =
       "this replica is empty, and forms a group only on request. If the group is new, run"
           + " 'bowline admin bootstrap'. Otherwise check that the volumes are mounted";
@@ -42,26 +40,22 @@ public class BootstrapProtocol {
   private ReplicaState state;
   private @Nullable Founding pendingWrite;
 
-  /**
-   * The bootstrap state reported by the existing group that added this replica as a member. This
-   * replica adopts it as its own. Null if no group has added this replica (identity.md rule 16).
-   */
+  /// The bootstrap state reported by the existing group that added this replica as a member. This
+  /// replica adopts it as its own. Null if no group has added this replica (identity.md rule 16).
   private @Nullable Founding joinState;
 
   private @Nullable String exclusionReason;
   private @Nullable NodeId duplicateId;
   private long lastHelloNumber;
 
-  /** The permissions in force. The first member creates a record only while there is one. */
+  /// The permissions in force. The first member creates a record only while there is one.
   private int permissions = 1;
 
-  /**
-   * Creates the protocol state when a replica starts.
-   *
-   * @param state the replica's handshake state, including its stored bootstrap state
-   * @param initialMembers the initial member list, or the bootstrap record if the replica joined
-   *     later
-   */
+  /// Creates the protocol state when a replica starts.
+  ///
+  /// @param state the replica's handshake state, including its stored bootstrap state
+  /// @param initialMembers the initial member list, or the bootstrap record if the replica joined
+  ///   later
   public BootstrapProtocol(NodeId self, ReplicaState state, Membership initialMembers) {
     if (initialMembers.member(self) == null || initialMembers.listHash() != state.listHash()) {
       throw new IllegalArgumentException(
@@ -76,47 +70,39 @@ public class BootstrapProtocol {
     this.connected = new ConnectedReplicas(self, state.incarnation());
   }
 
-  /**
-   * Returns the identity and bootstrap progress that this replica reports to peers in handshakes. A
-   * change appears here only once it is on disk.
-   */
+  /// Returns the identity and bootstrap progress that this replica reports to peers in handshakes.
+  /// A change appears here only once it is on disk.
   public ReplicaState state() {
     return state;
   }
 
-  /** Returns whether bootstrap is complete and that fact is durable. */
+  /// Returns whether bootstrap is complete and that fact is durable.
   public boolean isComplete() {
     return state.founding().isComplete();
   }
 
-  /**
-   * Returns whether an existing group has added this replica since it started (identity.md rule
-   * 16).
-   */
+  /// Returns whether an existing group has added this replica since it started (identity.md rule
+  /// 16).
   public boolean hasJoined() {
     return joinState != null;
   }
 
-  /**
-   * Returns a new sequence number for a handshake request ("hello"), so that the reply can be
-   * matched to it. The runtime also calls this for handshakes that it starts itself, such as on the
-   * streams that carry log entries.
-   */
+  /// Returns a new sequence number for a handshake request ("hello"), so that the reply can be
+  /// matched to it. The runtime also calls this for handshakes that it starts itself, such as on
+  /// the streams that carry log entries.
   public long nextHelloNumber() {
     return ++lastHelloNumber;
   }
 
-  /**
-   * Returns whether Raft messages may flow: both replicas must have completed bootstrap with the
-   * same first membership.
-   */
+  /// Returns whether Raft messages may flow: both replicas must have completed bootstrap with the
+  /// same first membership.
   public boolean allowsMessagesWith(ReplicaState theirs) {
     return isComplete()
         && theirs.founding().isComplete()
         && BootstrapRecords.same(theirs.founding().record(), state.founding().record());
   }
 
-  /** Adds a permission to create a record, until a matching {@link #onPermissionEnded}. */
+  /// Adds a permission to create a record, until a matching [#onPermissionEnded].
   public List<BootstrapEffect> onPermissionGranted() {
     permissions++;
     List<BootstrapEffect> effects = new ArrayList<>();
@@ -124,25 +110,21 @@ public class BootstrapProtocol {
     return effects;
   }
 
-  /**
-   * Ends a permission. Ending the initial one before {@link #start} makes the replica wait
-   * (identity.md rule 10).
-   */
+  /// Ends a permission. Ending the initial one before [#start] makes the replica wait (identity.md
+  /// rule 10).
   public void onPermissionEnded() {
     permissions--;
   }
 
-  /** Starts the protocol. Must be the first input. */
+  /// Starts the protocol. Must be the first input.
   public List<BootstrapEffect> start() {
     List<BootstrapEffect> effects = new ArrayList<>();
     maybeWriteNextState(effects);
     return effects;
   }
 
-  /**
-   * Called when this node's stream for control messages to a peer is ready for a handshake, either
-   * for the first time or for a retry.
-   */
+  /// Called when this node's stream for control messages to a peer is ready for a handshake, either
+  /// for the first time or for a retry.
   public List<BootstrapEffect> linkOpened(GroupLink link) {
     PeerBootstrapState peer = peers.computeIfAbsent(link.peer(), _ -> new PeerBootstrapState());
     peer.link = link;
@@ -155,7 +137,7 @@ public class BootstrapProtocol {
     return effects;
   }
 
-  /** Handles a stream that has closed or no longer carries this group. */
+  /// Handles a stream that has closed or no longer carries this group.
   public List<BootstrapEffect> linkClosed(GroupLink link) {
     connected.closed(link);
     PeerBootstrapState peer = peerState(link.peer());
@@ -169,11 +151,9 @@ public class BootstrapProtocol {
     return effects;
   }
 
-  /**
-   * Handles a handshake request ("hello") from a peer. The request may have been delayed, so the
-   * peer state in it is not trusted to advance the bootstrap. If that state has changed, this
-   * replica sends its own request to get a current answer (identity.md rule 5).
-   */
+  /// Handles a handshake request ("hello") from a peer. The request may have been delayed, so the
+  /// peer state in it is not trusted to advance the bootstrap. If that state has changed, this
+  /// replica sends its own request to get a current answer (identity.md rule 5).
   public List<BootstrapEffect> onHello(GroupLink link, ReplicaState theirs) {
     List<BootstrapEffect> effects = new ArrayList<>();
     PeerBootstrapState peer = peerState(link.peer());
@@ -186,11 +166,9 @@ public class BootstrapProtocol {
     return effects;
   }
 
-  /**
-   * Handles a peer's report that its latest membership includes this replica. This is how a replica
-   * that was not an initial member joins the group. Even a delayed report can be trusted, because
-   * it remains true that the replica was once added (identity.md rule 16).
-   */
+  /// Handles a peer's report that its latest membership includes this replica. This is how a
+  /// replica that was not an initial member joins the group. Even a delayed report can be trusted,
+  /// because it remains true that the replica was once added (identity.md rule 16).
   public List<BootstrapEffect> onAddedToMembership(ReplicaState theirs) {
     List<BootstrapEffect> effects = new ArrayList<>();
     Membership record = theirs.founding().record();
@@ -203,7 +181,7 @@ public class BootstrapProtocol {
     return effects;
   }
 
-  /** Handles a peer's reply to the handshake request that had the given sequence number. */
+  /// Handles a peer's reply to the handshake request that had the given sequence number.
   public List<BootstrapEffect> onHelloReply(GroupLink link, long number, ReplicaState theirs) {
     List<BootstrapEffect> effects = new ArrayList<>();
     PeerBootstrapState peer = peerState(link.peer());
@@ -214,7 +192,7 @@ public class BootstrapProtocol {
     return effects;
   }
 
-  /** Handles the completion of the pending {@link BootstrapEffect.Write}. */
+  /// Handles the completion of the pending [BootstrapEffect.Write].
   public List<BootstrapEffect> onWriteDurable() {
     Founding durable = pendingWrite;
     if (durable == null) {
@@ -244,12 +222,12 @@ public class BootstrapProtocol {
     return effects;
   }
 
-  /** Returns the bootstrap progress of this replica and its peers, for operators. */
+  /// Returns the bootstrap progress of this replica and its peers, for operators.
   public FoundingStatus status() {
     return captureStatus().get();
   }
 
-  /** Captures the progress cheaply. Any thread may use the result to build the {@link #status}. */
+  /// Captures the progress cheaply. Any thread may use the result to build the [#status].
   public Supplier<FoundingStatus> captureStatus() {
     BootstrapStatusReporter reporter =
         new BootstrapStatusReporter(
@@ -264,10 +242,8 @@ public class BootstrapProtocol {
 
   // ---- peer validation (identity.md rules 7 to 9)
 
-  /**
-   * Records and validates the state that a peer reported in a handshake. Returns whether this
-   * replica may use that state to advance its own bootstrap.
-   */
+  /// Records and validates the state that a peer reported in a handshake. Returns whether this
+  /// replica may use that state to advance its own bootstrap.
   private boolean validatePeer(
       GroupLink link, PeerBootstrapState peer, ReplicaState theirs, List<BootstrapEffect> effects) {
     peer.lastReported = theirs;
@@ -359,11 +335,9 @@ public class BootstrapProtocol {
     return isOnlyMember() ? Founding.complete(record) : Founding.written(record);
   }
 
-  /**
-   * Returns whether every other member has persisted this initial membership. A majority is not
-   * enough: one member of the majority could lose its disk and then bootstrap a second group with
-   * the remaining members (identity.md rule 4).
-   */
+  /// Returns whether every other member has persisted this initial membership. A majority is not
+  /// enough: one member of the majority could lose its disk and then bootstrap a second group with
+  /// the remaining members (identity.md rule 4).
   boolean allHaveWritten(Membership record) {
     for (Member member : record.members()) {
       if (!member.id().equals(self)) {
@@ -378,27 +352,21 @@ public class BootstrapProtocol {
     return true;
   }
 
-  /**
-   * Returns whether a reply answers the latest handshake request sent to the peer. Replies to older
-   * requests may describe a state that the peer has since left (identity.md rule 5).
-   */
+  /// Returns whether a reply answers the latest handshake request sent to the peer. Replies to
+  /// older requests may describe a state that the peer has since left (identity.md rule 5).
   boolean isLatestReply(PeerBootstrapState peer, GroupLink link, long number) {
     return link.equals(peer.link) && number == peer.helloNumber;
   }
 
-  /**
-   * Returns the first membership to persist, or null if there is none yet. Only the member listed
-   * first proposes one, so that no two proposals compete; the others adopt it (identity.md rules 2,
-   * 3).
-   */
+  /// Returns the first membership to persist, or null if there is none yet. Only the member listed
+  /// first proposes one, so that no two proposals compete; the others adopt it (identity.md rules
+  /// 2, 3).
   @Nullable Membership proposedRecord(NodeId first) {
     return first.equals(self) ? createRecord() : adoptRecord(first);
   }
 
-  /**
-   * Builds the group's first membership from the members' handshake replies, or returns null if a
-   * reply or the permission is missing (identity.md rule 2).
-   */
+  /// Builds the group's first membership from the members' handshake replies, or returns null if a
+  /// reply or the permission is missing (identity.md rule 2).
   final @Nullable Membership createRecord() {
     if (permissions == 0) {
       return null;
@@ -422,11 +390,9 @@ public class BootstrapProtocol {
     return new Membership(members, initialMembers.settings().withLevels(level, application));
   }
 
-  /**
-   * Returns the initial membership that the first listed member has proposed, if it matches the
-   * locally configured member list and includes this replica. Otherwise returns null (identity.md
-   * rule 3).
-   */
+  /// Returns the initial membership that the first listed member has proposed, if it matches the
+  /// locally configured member list and includes this replica. Otherwise returns null (identity.md
+  /// rule 3).
   final @Nullable Membership adoptRecord(NodeId first) {
     ReplicaState answer = peerState(first).reply;
     Membership record = answer == null ? null : answer.founding().record();
@@ -453,10 +419,8 @@ public class BootstrapProtocol {
 
   // ---- handshakes
 
-  /**
-   * Sends every peer a new handshake request. From now on, replies to earlier requests no longer
-   * count (identity.md rule 5).
-   */
+  /// Sends every peer a new handshake request. From now on, replies to earlier requests no longer
+  /// count (identity.md rule 5).
   private void sendHelloToAll(List<BootstrapEffect> effects) {
     for (PeerBootstrapState peer : peers.values()) {
       sendHello(peer, effects);
@@ -471,10 +435,8 @@ public class BootstrapProtocol {
     }
   }
 
-  /**
-   * Returns the state kept for a peer. For an unknown node, returns a temporary object that is not
-   * stored, so that unknown nodes cannot make the map of peers grow.
-   */
+  /// Returns the state kept for a peer. For an unknown node, returns a temporary object that is not
+  /// stored, so that unknown nodes cannot make the map of peers grow.
   private PeerBootstrapState peerState(NodeId id) {
     PeerBootstrapState known = peers.get(id);
     if (known == null) {

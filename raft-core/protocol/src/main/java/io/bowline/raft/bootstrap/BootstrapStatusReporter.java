@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Builds the operator's view of bootstrap progress, for this replica and each other member. */
+/// Builds the operator's view of bootstrap progress, for this replica and each other member.
 final class BootstrapStatusReporter implements Supplier<FoundingStatus> {
   private final Founding own;
   private final ConnectedReplicas connected;
@@ -21,7 +21,7 @@ final class BootstrapStatusReporter implements Supplier<FoundingStatus> {
   private record PeerSnapshot(
       NodeId id, @Nullable ReplicaState lastReported, boolean hasOtherList) {}
 
-  /** Copies the current state, so that any thread can build the status later. */
+  /// Copies the current state, so that any thread can build the status later.
   BootstrapStatusReporter(
       Founding own,
       ConnectedReplicas connected,

@@ -11,10 +11,8 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tracks the replica at the other end of each stream, to detect duplicate node IDs (identity.md
- * rule 8).
- */
+/// Tracks the replica at the other end of each stream, to detect duplicate node IDs (identity.md
+/// rule 8).
 final class ConnectedReplicas {
   private final NodeId self;
   private final Incarnation own;
@@ -43,7 +41,7 @@ final class ConnectedReplicas {
     return statesByLink.keySet().stream().anyMatch(link -> link.peer().equals(id));
   }
 
-  /** Returns the lowest node ID that two replicas share, counting this one, or null. */
+  /// Returns the lowest node ID that two replicas share, counting this one, or null.
   @Nullable NodeId duplicateId() {
     Map<NodeId, Incarnation> seen = new LinkedHashMap<>();
     seen.put(self, own);
@@ -60,9 +58,7 @@ final class ConnectedReplicas {
     return lowest;
   }
 
-  /**
-   * Describes each replica with this ID: its advertised address, remote address and incarnation.
-   */
+  /// Describes each replica with this ID: its advertised address, remote address and incarnation.
   List<String> addresses(NodeId id) {
     Set<String> addresses = new LinkedHashSet<>();
     for (Map.Entry<GroupLink, ReplicaState> each : statesByLink.entrySet()) {

@@ -6,16 +6,14 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.ReplicaState;
 
-/** Messages that explain why bootstrap rejected a peer or excluded this replica. */
+/// Messages that explain why bootstrap rejected a peer or excluded this replica.
 final class RejectionMessages {
   private static final String RUNBOOK_HINT = "; see docs/operations/founding.md";
 
   private RejectionMessages() {}
 
-  /**
-   * Builds the error message for two replicas that belong to separately created groups, as their
-   * different bootstrap IDs show (identity.md rule 7).
-   */
+  /// Builds the error message for two replicas that belong to separately created groups, as their
+  /// different bootstrap IDs show (identity.md rule 7).
   static String bootstrapIdMismatch(
       NodeId self, ReplicaState mine, NodeId peer, ReplicaState theirs) {
     return self
@@ -29,10 +27,8 @@ final class RejectionMessages {
         + RUNBOOK_HINT;
   }
 
-  /**
-   * Explains that a peer completed bootstrap with a membership that omits this replica (identity.md
-   * rule 7).
-   */
+  /// Explains that a peer completed bootstrap with a membership that omits this replica
+  /// (identity.md rule 7).
   static String excluded(NodeId self, ReplicaState mine, GroupLink link, ReplicaState theirs) {
     return self
         + " with incarnation "
@@ -47,7 +43,7 @@ final class RejectionMessages {
         + RUNBOOK_HINT;
   }
 
-  /** Describes a peer whose initial member list or settings differ (identity.md rule 9). */
+  /// Describes a peer whose initial member list or settings differ (identity.md rule 9).
   static String initialListMismatch(NodeId self, Membership mine, NodeId peer, long theirHash) {
     return peer
         + " has a different initial member list or settings (hash "

@@ -9,19 +9,15 @@ import java.util.List;
 import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tracks callers that wait on the leader until a majority of voters, or all of them, have applied
- * an index. Followers report their applied index in heartbeat replies. Each watch uses the
- * membership that was effective when it was registered.
- */
+/// Tracks callers that wait on the leader until a majority of voters, or all of them, have applied
+/// an index. Followers report their applied index in heartbeat replies. Each watch uses the
+/// membership that was effective when it was registered.
 final class AppliedIndexWatches {
 
   private record Waiting(long ticket, long index, long deadline) {}
 
-  /**
-   * The waiting callers that use the same membership and need the same voters ({@link Reach}: a
-   * majority or all), ordered by the index that they wait for.
-   */
+  /// The waiting callers that use the same membership and need the same voters ([Reach]: a majority
+  /// or all), ordered by the index that they wait for.
   private final class WatchGroup {
     final Reach reach;
     final long membershipIndex = state.members.effectiveIndex();
@@ -80,7 +76,7 @@ final class AppliedIndexWatches {
     return groups.isEmpty();
   }
 
-  /** Completes the watches whose index enough voters have applied. */
+  /// Completes the watches whose index enough voters have applied.
   void completeSatisfied() {
     for (int i = groups.size() - 1; i >= 0; i--) {
       WatchGroup group = groups.get(i);
@@ -94,11 +90,9 @@ final class AppliedIndexWatches {
     }
   }
 
-  /**
-   * Fails the waiting callers whose deadline could pass before this method runs again, one
-   * heartbeat later. Failing them slightly early lets the leader report the index applied so far;
-   * otherwise they would see only a timeout.
-   */
+  /// Fails the waiting callers whose deadline could pass before this method runs again, one
+  /// heartbeat later. Failing them slightly early lets the leader report the index applied so far;
+  /// otherwise they would see only a timeout.
   void checkDeadlines() {
     completeSatisfied();
     long nextCheck = state.now() + 2 * state.config.heartbeatNanos();

@@ -8,35 +8,29 @@ import io.bowline.raft.protocol.Message;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The candidate role (Raft paper, Figure 2). An election has two phases. The pre-vote asks the
- * members whether they would grant a vote, and changes no term (thesis §9.6). Only if a quorum
- * would does the candidate increment its term and request votes.
- *
- * <p>Pre-vote costs one round trip per election. Without it, a partitioned node would raise its
- * term at every timeout, and depose a healthy leader when it reconnects.
- */
+/// The candidate role (Raft paper, Figure 2). An election has two phases. The pre-vote asks the
+/// members whether they would grant a vote, and changes no term (thesis §9.6). Only if a quorum
+/// would does the candidate increment its term and request votes.
+///
+/// Pre-vote costs one round trip per election. Without it, a partitioned node would raise its term
+/// at every timeout, and depose a healthy leader when it reconnects.
 final class Candidate implements Role {
   private final CoreState state;
   private final long electionTimeout;
 
-  /**
-   * Whether the leader requested this election. Such an election skips pre-vote, and voters answer
-   * even though they have a live leader.
-   */
+  /// Whether the leader requested this election. Such an election skips pre-vote, and voters answer
+  /// even though they have a live leader.
   private final boolean isTransferTarget;
 
   private final boolean isFastFailover;
 
-  /** Nanoseconds before an unanswered vote or pre-vote request is resent. */
+  /// Nanoseconds before an unanswered vote or pre-vote request is resent.
   private long retryInterval;
 
   private final long startedAt;
 
-  /**
-   * Whether this candidate has given up its election so that a rival can win without a split vote.
-   * It then ignores pre-vote replies until its deadline starts an ordinary election.
-   */
+  /// Whether this candidate has given up its election so that a rival can win without a split vote.
+  /// It then ignores pre-vote replies until its deadline starts an ordinary election.
   private boolean hasYielded;
 
   private long deadline;
@@ -50,20 +44,15 @@ final class Candidate implements Role {
     this(state, false, false);
   }
 
-  /**
-   * Creates the candidate of a leadership transfer, after {@link Message.TimeoutNow} (thesis
-   * §3.10).
-   */
+  /// Creates the candidate of a leadership transfer, after [Message.TimeoutNow] (thesis §3.10).
   static Candidate forTransfer(CoreState state) {
     return new Candidate(state, true, false);
   }
 
-  /**
-   * Creates a candidate for an election that starts early because the transport suspects that the
-   * leader's process has exited. The candidate resends its requests quickly, because other voters
-   * may notice the exit later. It uses a quarter of the usual timeout, to recover sooner from a
-   * split vote (protocol.md rule 30).
-   */
+  /// Creates a candidate for an election that starts early because the transport suspects that the
+  /// leader's process has exited. The candidate resends its requests quickly, because other voters
+  /// may notice the exit later. It uses a quarter of the usual timeout, to recover sooner from a
+  /// split vote (protocol.md rule 30).
   static Candidate forFastFailover(CoreState state) {
     return new Candidate(state, false, true);
   }
@@ -176,10 +165,8 @@ final class Candidate implements Role {
     return Math.min(deadline, retryAt);
   }
 
-  /**
-   * Starts a new election if this one has timed out; otherwise resends unanswered requests when
-   * due.
-   */
+  /// Starts a new election if this one has timed out; otherwise resends unanswered requests when
+  /// due.
   @Override
   public Role onTimer() {
     if (state.now() >= deadline) {
@@ -198,15 +185,13 @@ final class Candidate implements Role {
     return available ? this : new Follower(state, null);
   }
 
-  /**
-   * Gives up an early election if the rival that was just granted a pre-vote is listed before this
-   * node in the membership. After the leader's process exits, two nodes can start early elections
-   * together and grant each other's pre-vote. If both continued, the vote would split (protocol.md
-   * rule 30).
-   *
-   * <p>The rival's vote request is a round trip and an fsync away, so the wait must suit distant
-   * members. It costs nearby members nothing, because that request ends it.
-   */
+  /// Gives up an early election if the rival that was just granted a pre-vote is listed before this
+  /// node in the membership. After the leader's process exits, two nodes can start early elections
+  /// together and grant each other's pre-vote. If both continued, the vote would split (protocol.md
+  /// rule 30).
+  ///
+  /// The rival's vote request is a round trip and an fsync away, so the wait must suit distant
+  /// members. It costs nearby members nothing, because that request ends it.
   @Override
   public void onPreVoteGranted(Peer candidate) {
     boolean comesFirst = state.members.slot(candidate) < state.members.slot(state.selfPeer());
@@ -235,13 +220,11 @@ final class Candidate implements Role {
     return this;
   }
 
-  /**
-   * Counts the candidate's own vote once it is durable, which is also when its requests are sent
-   * (durability.md rule O4). The election timer starts now and is extended by the duration of that
-   * write, because the voters must fsync too. Otherwise, on slow disks, every election would time
-   * out before the votes arrived. The short timeout of an early election is also extended by the
-   * duration of the pre-vote, because the votes need the same round trip.
-   */
+  /// Counts the candidate's own vote once it is durable, which is also when its requests are sent
+  /// (durability.md rule O4). The election timer starts now and is extended by the duration of that
+  /// write, because the voters must fsync too. Otherwise, on slow disks, every election would time
+  /// out before the votes arrived. The short timeout of an early election is also extended by the
+  /// duration of the pre-vote, because the votes need the same round trip.
   @Override
   public Role onDurable() {
     if (!inVotePhase || !state.isTermAndVoteDurable() || ownVoteIsDurable) {
@@ -256,10 +239,8 @@ final class Candidate implements Role {
     return tallyVotes();
   }
 
-  /**
-   * Records a vote. Only members of the candidate's effective membership count, and that applies to
-   * its own vote too (identity.md rule 13).
-   */
+  /// Records a vote. Only members of the candidate's effective membership count, and that applies
+  /// to its own vote too (identity.md rule 13).
   private void recordVote(Peer voter, boolean granted) {
     int slot = state.members.slot(voter);
     if (slot < votes.length && votes[slot] != Quorum.YES) {
@@ -267,7 +248,7 @@ final class Candidate implements Role {
     }
   }
 
-  /** On reaching a quorum, moves from pre-vote to vote, or from vote to leader. */
+  /// On reaching a quorum, moves from pre-vote to vote, or from vote to leader.
   private Role tallyVotes() {
     if (Quorum.vote(state.members.effective(), votes) != Quorum.Verdict.WON) {
       return this;

@@ -19,19 +19,15 @@ import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The state that all roles share (Raft paper, Figure 2, "State"): term, vote, commit index, log
- * metadata and memberships. It also collects the effects of the current step.
- *
- * <p>Roles change this state through the methods here, so each invariant is checked in one place.
- * Unlike a {@link Role}, this object lives as long as the core.
- *
- * <p>Owned by the Raft stage. Not thread-safe.
- */
+/// The state that all roles share (Raft paper, Figure 2, "State"): term, vote, commit index, log
+/// metadata and memberships. It also collects the effects of the current step.
+///
+/// Roles change this state through the methods here, so each invariant is checked in one place.
+/// Unlike a [Role], this object lives as long as the core.
+///
+/// Owned by the Raft stage. Not thread-safe.
 final class CoreState {
-  /**
-   * A conflict between a leader's log and a locally committed entry. Cleared when that term ends.
-   */
+  /// A conflict between a leader's log and a locally committed entry. Cleared when that term ends.
   private record Contradiction(String reason, long term) {}
 
   final CoreConfig config;
@@ -55,10 +51,8 @@ final class CoreState {
   private TermState termState;
   private long commitIndex;
 
-  /**
-   * The leader-assigned timestamp of the last entry in the snapshot that was loaded at startup, or
-   * 0 if there was no snapshot.
-   */
+  /// The leader-assigned timestamp of the last entry in the snapshot that was loaded at startup, or
+  /// 0 if there was no snapshot.
   private final long snapshotTime;
 
   private Input.StateLost loss = new Input.StateLost(false, 0);
@@ -66,7 +60,7 @@ final class CoreState {
   private boolean isOutvoted;
   private Input.PeersCompared compared = new Input.PeersCompared(List.of(), List.of());
 
-  /** The current leader, or the previous one while none is known. */
+  /// The current leader, or the previous one while none is known.
   private @Nullable NodeId latestLeader;
 
   private long applied;
@@ -117,17 +111,17 @@ final class CoreState {
     return self.id();
   }
 
-  /** Returns this replica's node ID and incarnation (the ID of its data directory). */
+  /// Returns this replica's node ID and incarnation (the ID of its data directory).
   Peer selfPeer() {
     return self;
   }
 
-  /** Returns a random election timeout in [T, 2T), which makes split votes rare (§5.2). */
+  /// Returns a random election timeout in `[T, 2T)`, which makes split votes rare (§5.2).
   long randomElectionTimeout() {
     return config.electionTimeoutNanos() + random.nextLong(config.electionTimeoutNanos());
   }
 
-  /** Returns a random value in [0, bound), or 0 if the bound is not positive. */
+  /// Returns a random value in `[0, bound)`, or 0 if the bound is not positive.
   long randomBelow(long bound) {
     return random.nextLong(Math.max(1, bound));
   }
@@ -138,15 +132,13 @@ final class CoreState {
     return termState.number();
   }
 
-  /** Returns the state of the current term, including its vote and leader. */
+  /// Returns the state of the current term, including its vote and leader.
   TermState termState() {
     return termState;
   }
 
-  /**
-   * Moves to a later term in memory. {@link #persistTermAndVote} persists it before any message
-   * carries it.
-   */
+  /// Moves to a later term in memory. [#persistTermAndVote] persists it before any message carries
+  /// it.
   void enterTerm(long next) {
     termState = termState.next(next);
     if (contradiction != null && next > contradiction.term()) {
@@ -155,10 +147,8 @@ final class CoreState {
     }
   }
 
-  /**
-   * Persists the term and vote in one write, if either has changed. They must be durable before a
-   * message reveals them, or a restarted node could vote twice in a term (§5.1).
-   */
+  /// Persists the term and vote in one write, if either has changed. They must be durable before a
+  /// message reveals them, or a restarted node could vote twice in a term (§5.1).
   void persistTermAndVote() {
     if (!termState.isSaved()) {
       termState.markSaved();
@@ -166,10 +156,8 @@ final class CoreState {
     }
   }
 
-  /**
-   * Returns whether the current term and vote are on disk. A candidate counts its own vote only
-   * then (durability.md rule O4).
-   */
+  /// Returns whether the current term and vote are on disk. A candidate counts its own vote only
+  /// then (durability.md rule O4).
   boolean isTermAndVoteDurable() {
     return termState.isSaved() && disk.isTermAndVoteDurable();
   }
@@ -180,7 +168,7 @@ final class CoreState {
     return commitIndex;
   }
 
-  /** Advances the commit index. No other method changes it. */
+  /// Advances the commit index. No other method changes it.
   void commitTo(long index) {
     Invariant.COMMIT_GROWS.require(index > commitIndex, index, commitIndex);
     Invariant.COMMIT_WITHIN_LOG.require(index <= log.lastIndex(), index, log.lastIndex());
@@ -201,7 +189,7 @@ final class CoreState {
     }
   }
 
-  /** Records the state machine's applied index. */
+  /// Records the state machine's applied index.
   void applied(long index) {
     applied = index;
   }
@@ -210,7 +198,7 @@ final class CoreState {
     return applied;
   }
 
-  /** See {@link Input.StateMachineOverloaded}. */
+  /// See [Input.StateMachineOverloaded].
   void setStateMachineOverloaded(boolean overloaded) {
     isStateMachineOverloaded = overloaded;
   }
@@ -219,10 +207,8 @@ final class CoreState {
     return isStateMachineOverloaded;
   }
 
-  /**
-   * Commits an entry that the leader has found on a quorum. The entry must be from the current
-   * term, because an older one could still be overwritten (§5.4.2, Figure 8).
-   */
+  /// Commits an entry that the leader has found on a quorum. The entry must be from the current
+  /// term, because an older one could still be overwritten (§5.4.2, Figure 8).
   void commitAsLeader(long index) {
     long counted = log.termAt(index);
     Invariant.COMMIT_OF_OWN_TERM.require(counted == term(), counted, term());
@@ -230,15 +216,13 @@ final class CoreState {
     startupCatchUp.onLeaderCommit(index, /* isCapped= */ false);
   }
 
-  /**
-   * Records whether the state machine cannot be rebuilt locally, because the log is compacted and
-   * no snapshot is intact (durability.md rule P6).
-   */
+  /// Records whether the state machine cannot be rebuilt locally, because the log is compacted and
+  /// no snapshot is intact (durability.md rule P6).
   void setStateLost(Input.StateLost report) {
     loss = report;
   }
 
-  /** Returns the lowest index at which a snapshot can replace a lost or damaged state. */
+  /// Returns the lowest index at which a snapshot can replace a lost or damaged state.
   long minSnapshotIndex() {
     return Math.max(log.terms().before().index(), loss.atLeast());
   }
@@ -263,10 +247,8 @@ final class CoreState {
     return isOutvoted;
   }
 
-  /**
-   * Returns whether a follower is outvoted and has a state. Such a follower always declines
-   * leadership, so its heartbeat replies correct a report that is out of date.
-   */
+  /// Returns whether a follower is outvoted and has a state. Such a follower always declines
+  /// leadership, so its heartbeat replies correct a report that is out of date.
   boolean isOutvoted(FollowerProgress follower) {
     return follower.declinesLeadership() && compared.outvoted().contains(follower.peer());
   }
@@ -275,27 +257,25 @@ final class CoreState {
     compared = peers;
   }
 
-  /** Returns whether clients would see other data if this replica succeeded the latest leader. */
+  /// Returns whether clients would see other data if this replica succeeded the latest leader.
   boolean differsFromLeader() {
     return latestLeader != null && compared.differing().contains(latestLeader);
   }
 
-  /** Returns whether this replica needs a snapshot even if its log matches the leader's. */
+  /// Returns whether this replica needs a snapshot even if its log matches the leader's.
   boolean wantsSnapshot() {
     return loss.lost() || (damage.wantsSnapshot() && !isOutvoted);
   }
 
-  /**
-   * Returns the latest known entry timestamp. A new leader continues from it, so that time never
-   * decreases along the log (protocol.md rule 13).
-   */
+  /// Returns the latest known entry timestamp. A new leader continues from it, so that time never
+  /// decreases along the log (protocol.md rule 13).
   long replicatedTime() {
     return Math.max(log.lastTime(), snapshotTime);
   }
 
   // ---- log
 
-  /** Appends a no-op entry, such as the one with which a leader starts its term. */
+  /// Appends a no-op entry, such as the one with which a leader starts its term.
   void appendNoOp(long time) {
     EntryId id = new EntryId(log.lastIndex() + 1, term());
     long write = nextLogWrite(id.index(), id.index());
@@ -303,7 +283,7 @@ final class CoreState {
     effects.add(new Effect.AppendOwn(write, id, null, time));
   }
 
-  /** Appends a membership entry on the leader. It takes effect at once, before it commits (§6). */
+  /// Appends a membership entry on the leader. It takes effect at once, before it commits (§6).
   void appendMembership(Membership next, long time) {
     EntryId id = new EntryId(log.lastIndex() + 1, term());
     long write = nextLogWrite(id.index(), id.index());
@@ -313,10 +293,8 @@ final class CoreState {
     effects.add(new Effect.MembershipChanged(id.index(), next));
   }
 
-  /**
-   * Records that the leader has appended {@code count} proposed entries. The core tracks only their
-   * metadata; the runtime holds the payloads.
-   */
+  /// Records that the leader has appended `count` proposed entries. The core tracks only their
+  /// metadata; the runtime holds the payloads.
   void appendProposed(int count, long time) {
     EntryId first = new EntryId(log.lastIndex() + 1, term());
     long write = nextLogWrite(first.index(), log.lastIndex() + count);
@@ -324,10 +302,8 @@ final class CoreState {
     effects.add(new Effect.Append(write, first, count, time));
   }
 
-  /**
-   * Appends the batch's entries from index {@code first} on a follower, after truncating any local
-   * entries at or above that index.
-   */
+  /// Appends the batch's entries from index `first` on a follower, after truncating any local
+  /// entries at or above that index.
   void appendReceived(EntryBatch entries, List<TermRun> runs, long first) {
     Invariant.LEADER_APPENDS_ONLY.require(
         lastRoleChange.role() != NodeRole.LEADER, first, log.lastIndex());
@@ -358,10 +334,8 @@ final class CoreState {
     }
   }
 
-  /**
-   * Replaces the log with a leader's snapshot and commits up to the snapshot's last entry. Term and
-   * role do not change (§7, durability.md rule D-i).
-   */
+  /// Replaces the log with a leader's snapshot and commits up to the snapshot's last entry. Term
+  /// and role do not change (§7, durability.md rule D-i).
   void installSnapshot(SnapshotMeta snapshot) {
     EntryId last = snapshot.last();
     Invariant.TERMS_ALONG_LOG.require(last.term() <= term(), last.term(), term());
@@ -377,11 +351,9 @@ final class CoreState {
     }
   }
 
-  /**
-   * If this node lost its membership along with its snapshots, takes the membership from a snapshot
-   * that the leader sent. The snapshot must leave no gap before the start of the local log, but
-   * need not be installed (durability.md rule P6).
-   */
+  /// If this node lost its membership along with its snapshots, takes the membership from a
+  /// snapshot that the leader sent. The snapshot must leave no gap before the start of the local
+  /// log, but need not be installed (durability.md rule P6).
   void recoverMembership(SnapshotMeta snapshot) {
     if (snapshot.last().index() >= log.terms().before().index()) {
       Membership before = members.effective();
@@ -394,21 +366,17 @@ final class CoreState {
     }
   }
 
-  /**
-   * Returns the sequence number for a new log write. Any unsaved term is written first, so that
-   * after a crash the log never holds an entry from a later term than the stored one (durability.md
-   * rule O2). The write changes the log's last entry, so the idle time restarts.
-   */
+  /// Returns the sequence number for a new log write. Any unsaved term is written first, so that
+  /// after a crash the log never holds an entry from a later term than the stored one
+  /// (durability.md rule O2). The write changes the log's last entry, so the idle time restarts.
   private long nextLogWrite(long first, long last) {
     clock.restart(now);
     persistTermAndVote();
     return disk.writeEntries(first, last, now);
   }
 
-  /**
-   * Records that all disk writes up to the given sequence number are durable (durability.md rule
-   * O1).
-   */
+  /// Records that all disk writes up to the given sequence number are durable (durability.md rule
+  /// O1).
   void onDurable(long write) {
     disk.onDurable(write, now);
     long index = disk.durableIndex();
@@ -417,19 +385,16 @@ final class CoreState {
 
   // ---- outgoing messages and effects
 
-  /**
-   * Sends a message after all writes so far are durable. Acknowledgements of entries need this,
-   * because the leader counts them toward commit (durability.md rule O4).
-   */
+  /// Sends a message after all writes so far are durable. Acknowledgements of entries need this,
+  /// because the leader counts them toward commit (durability.md rule O4).
   void sendWhenDurable(Peer to, Message message) {
     persistTermAndVote();
     send(to, message, disk.lastWrite());
   }
 
-  /**
-   * Sends a message after the term and vote are durable, without waiting for later log writes. Used
-   * for votes, heartbeats and other messages that acknowledge no entries (durability.md rule O4).
-   */
+  /// Sends a message after the term and vote are durable, without waiting for later log writes.
+  /// Used for votes, heartbeats and other messages that acknowledge no entries (durability.md rule
+  /// O4).
   void sendAfterTermAndVote(Peer to, Message message) {
     persistTermAndVote();
     send(to, message, disk.lastTermAndVoteWrite());
@@ -440,7 +405,7 @@ final class CoreState {
     effects.add(new Effect.Send(to, message, afterWrite));
   }
 
-  /** Emits an effect that changes no core state and waits for no write. */
+  /// Emits an effect that changes no core state and waits for no write.
   void emit(Effect effect) {
     effects.add(effect);
   }
@@ -449,10 +414,8 @@ final class CoreState {
     effects.add(new Effect.StoreSnapshot(from, term(), replication));
   }
 
-  /**
-   * Closes a peer's streams. Repeats within a heartbeat interval are suppressed, because many bad
-   * messages from the peer may already be queued.
-   */
+  /// Closes a peer's streams. Repeats within a heartbeat interval are suppressed, because many bad
+  /// messages from the peer may already be queued.
   void resetStreams(Peer peer, String reason, boolean isSilent) {
     if (connections.reset(peer, now, config.heartbeatNanos())) {
       effects.add(new Effect.Reset(peer, reason, isSilent));
@@ -478,10 +441,8 @@ final class CoreState {
     return contradiction == null ? null : contradiction.reason();
   }
 
-  /**
-   * Marks this replica as unhealthy because the leader's log conflicts with an entry that is
-   * committed here. This state lasts until that leader's term ends (durability.md rule P4).
-   */
+  /// Marks this replica as unhealthy because the leader's log conflicts with an entry that is
+  /// committed here. This state lasts until that leader's term ends (durability.md rule P4).
   void unhealthy(String reason, long untilTermEnds) {
     if (!reason.equals(unhealthy())) {
       effects.add(new Effect.Unhealthy(reason));
@@ -489,7 +450,7 @@ final class CoreState {
     contradiction = new Contradiction(reason, untilTermEnds);
   }
 
-  /** Emits {@link Effect.RoleChanged} if the role, term or leader has changed. */
+  /// Emits [Effect.RoleChanged] if the role, term or leader has changed.
   void notifyRole(NodeRole role, @Nullable NodeId leader) {
     if (leader != null) {
       latestLeader = leader;
@@ -502,16 +463,14 @@ final class CoreState {
     }
   }
 
-  /** Records that the timer of the last {@link Effect.WakeAt} has fired. */
+  /// Records that the timer of the last [Effect.WakeAt] has fired.
   void onTimerFired() {
     timerDeadline = Role.NEVER;
   }
 
-  /**
-   * Asks the runtime for a timer at the deadline, unless one is already set to fire by then. Every
-   * message from the leader postpones the election deadline, and letting the old timer fire early
-   * is cheaper than setting a new one for each message (protocol.md rule 19).
-   */
+  /// Asks the runtime for a timer at the deadline, unless one is already set to fire by then. Every
+  /// message from the leader postpones the election deadline, and letting the old timer fire early
+  /// is cheaper than setting a new one for each message (protocol.md rule 19).
   void wakeAt(long deadlineNanos) {
     if (deadlineNanos < timerDeadline) {
       timerDeadline = deadlineNanos;

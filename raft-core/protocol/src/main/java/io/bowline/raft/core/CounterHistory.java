@@ -1,9 +1,7 @@
 package io.bowline.raft.core;
 
-/**
- * Remembers roughly when a growing counter had which value. It takes at most one sample per
- * interval, so it covers at least 63 intervals however fast the counter grows.
- */
+/// Remembers roughly when a growing counter had which value. It takes at most one sample per
+/// interval, so it covers at least 63 intervals however fast the counter grows.
 final class CounterHistory {
   static final long UNKNOWN = Long.MIN_VALUE;
 
@@ -28,13 +26,13 @@ final class CounterHistory {
     }
   }
 
-  /** Returns a lower bound on how long the counter has exceeded the value, in nanoseconds. */
+  /// Returns a lower bound on how long the counter has exceeded the value, in nanoseconds.
   long nanosAbove(long value, long now) {
     int above = samplesAbove(value);
     return above == 0 ? 0 : now - times[slot(above - 1)];
   }
 
-  /** Returns the time of the newest sample that is at most the value, or {@link #UNKNOWN}. */
+  /// Returns the time of the newest sample that is at most the value, or [#UNKNOWN].
   long lastTimeAtMost(long value) {
     int above = samplesAbove(value);
     return above == size ? UNKNOWN : times[slot(above)];

@@ -1,18 +1,14 @@
 package io.bowline.raft.core;
 
-/**
- * Derives the durable log index from completed writes. An append at index i invalidates the entries
- * at or above i of all earlier writes, including completed ones (durability.md rule O3).
- *
- * <p>For example, write 1 holds entries 5 to 9, and write 2 replaces them from index 7. When write
- * 1 completes, the durable index is only 6, because the current entries 7 to 9 are not on disk yet.
- */
+/// Derives the durable log index from completed writes. An append at index i invalidates the
+/// entries at or above i of all earlier writes, including completed ones (durability.md rule O3).
+///
+/// For example, write 1 holds entries 5 to 9, and write 2 replaces them from index 7. When write 1
+/// completes, the durable index is only 6, because the current entries 7 to 9 are not on disk yet.
 final class DurableIndexTracker {
-  /**
-   * The log writes that are not yet durable, oldest first. Each pair holds the write's sequence
-   * number and the log index that will be durable when it completes. Neither value decreases along
-   * the queue.
-   */
+  /// The log writes that are not yet durable, oldest first. Each pair holds the write's sequence
+  /// number and the log index that will be durable when it completes. Neither value decreases along
+  /// the queue.
   private final LongPairQueue pending = new LongPairQueue();
 
   private long durableIndex;
@@ -34,7 +30,7 @@ final class DurableIndexTracker {
     pending.add(write, last);
   }
 
-  /** Records that all writes up to the given number are durable (durability.md rule O1). */
+  /// Records that all writes up to the given number are durable (durability.md rule O1).
   void onDurable(long write) {
     while (!pending.isEmpty() && pending.first() <= write) {
       durableIndex = Math.max(durableIndex, pending.second());

@@ -3,25 +3,19 @@ package io.bowline.raft.core;
 import io.bowline.raft.protocol.EntryBatch;
 import java.util.Arrays;
 
-/**
- * Stores the leader-assigned timestamps ("replicated time") of the entries that may still be
- * truncated, run-length encoded. After a truncation, they let the core check that new entries are
- * not earlier than the last retained one. The times of older entries may be discarded.
- */
+/// Stores the leader-assigned timestamps ("replicated time") of the entries that may still be
+/// truncated, run-length encoded. After a truncation, they let the core check that new entries are
+/// not earlier than the last retained one. The times of older entries may be discarded.
 final class EntryTimestamps {
-  /**
-   * The first log index of each run, a range of consecutive entries with the same timestamp. A run
-   * ends just before the next one starts.
-   */
+  /// The first log index of each run, a range of consecutive entries with the same timestamp. A run
+  /// ends just before the next one starts.
   private long[] firstIndexes = new long[16];
 
   private long[] times = new long[16];
   private int runs;
 
-  /**
-   * Sets the timestamp of the entries from {@code first} onward. May forget the timestamps of
-   * entries below the commit index, because those can no longer be truncated.
-   */
+  /// Sets the timestamp of the entries from `first` onward. May forget the timestamps of entries
+  /// below the commit index, because those can no longer be truncated.
   void append(long first, long time, long commitIndex) {
     if (runs > 0 && times[runs - 1] == time) {
       return;
@@ -33,7 +27,7 @@ final class EntryTimestamps {
     times[runs++] = time;
   }
 
-  /** Records the times of the batch's entries from index {@code first} onward. */
+  /// Records the times of the batch's entries from index `first` onward.
   void append(EntryBatch entries, long first, long commitIndex) {
     if (entries.timeAt(first) == entries.lastTime()) {
       append(first, entries.lastTime(), commitIndex);
@@ -60,14 +54,14 @@ final class EntryTimestamps {
     }
   }
 
-  /** Discards the times of entries at or above {@code first}. */
+  /// Discards the times of entries at or above `first`.
   void truncate(long first) {
     while (runs > 0 && firstIndexes[runs - 1] >= first) {
       runs--;
     }
   }
 
-  /** Returns the leader-assigned timestamp of an entry, or 0 if it has been discarded. */
+  /// Returns the leader-assigned timestamp of an entry, or 0 if it has been discarded.
   long timeAt(long index) {
     int run = runs - 1;
     while (run >= 0 && firstIndexes[run] > index) {

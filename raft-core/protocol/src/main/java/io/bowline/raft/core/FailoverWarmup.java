@@ -13,12 +13,10 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Warms up the JVM by running a failover and a leadership transfer on a throwaway core, whose
- * simulated peer accepts every request. Otherwise a JVM that has only been a follower would load
- * and link the candidate and leader code during its first failover, which takes longer than the
- * election itself.
- */
+/// Warms up the JVM by running a failover and a leadership transfer on a throwaway core, whose
+/// simulated peer accepts every request. Otherwise a JVM that has only been a follower would load
+/// and link the candidate and leader code during its first failover, which takes longer than the
+/// election itself.
 public final class FailoverWarmup {
   private static final long TIMEOUT_NANOS = 1_000_000_000;
   private static final int AMPLE_LIMIT = 1 << 20;
@@ -55,7 +53,7 @@ public final class FailoverWarmup {
     return Member.voter(peer.id(), peer.id() + ":1").withIncarnation(peer.incarnation());
   }
 
-  /** Runs the warm-up, which has no side effects, and returns the throwaway core's final status. */
+  /// Runs the warm-up, which has no side effects, and returns the throwaway core's final status.
   public static CoreStatus run() {
     FailoverWarmup node = new FailoverWarmup();
     node.process(fromOther(new Message.Heartbeat(OTHER.id(), 1, 1, 1, 0, 0)));
@@ -68,7 +66,7 @@ public final class FailoverWarmup {
     return node.core.status();
   }
 
-  /** Processes the input and all follow-up inputs that its effects produce. */
+  /// Processes the input and all follow-up inputs that its effects produce.
   private void process(Input input) {
     for (Input next = input; next != null; next = inputs.poll()) {
       List<Effect> effects = new ArrayList<>();

@@ -10,14 +10,12 @@ import io.bowline.raft.protocol.TermRun;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The follower role (Raft paper, Figure 2), which learners also use. A follower accepts entries,
- * snapshots and the commit index from its leader. A voter campaigns after an election timeout
- * without leader contact; a learner only forgets its leader.
- *
- * <p>A follower commits only within the log prefix that it has verified against the current leader,
- * because later entries may come from a deposed one.
- */
+/// The follower role (Raft paper, Figure 2), which learners also use. A follower accepts entries,
+/// snapshots and the commit index from its leader. A voter campaigns after an election timeout
+/// without leader contact; a learner only forgets its leader.
+///
+/// A follower commits only within the log prefix that it has verified against the current leader,
+/// because later entries may come from a deposed one.
 final class Follower implements Role {
   private final CoreState state;
   private final long electionTimeout;
@@ -25,33 +23,26 @@ final class Follower implements Role {
   private long lastLeaderContact;
   private long timerStartedAt;
 
-  /**
-   * An upper limit on the election deadline, carried over from the previous term or set at startup.
-   */
+  /// An upper limit on the election deadline, carried over from the previous term or set at
+  /// startup.
   private long deadlineCap = NEVER;
 
-  /** Whether the election timer is suspended because the term or vote is not yet durable. */
+  /// Whether the election timer is suspended because the term or vote is not yet durable.
   private boolean termOrVotePending;
 
-  /**
-   * Whether this follower dropped received entries because its disk was full. If so, it notifies
-   * the leader once space is free, so that the leader resends them.
-   */
+  /// Whether this follower dropped received entries because its disk was full. If so, it notifies
+  /// the leader once space is free, so that the leader resends them.
   private boolean droppedEntries;
 
-  /**
-   * The time from which this node treats the leader as dead and so answers candidates. Set when the
-   * transport suspects that the leader's process has exited.
-   */
+  /// The time from which this node treats the leader as dead and so answers candidates. Set when
+  /// the transport suspects that the leader's process has exited.
   private long leaderPresumedDeadAt = NEVER;
 
-  /**
-   * The time at which this node starts an election without waiting for its election timeout. Set
-   * when the transport suspects that the leader's process has exited.
-   */
+  /// The time at which this node starts an election without waiting for its election timeout. Set
+  /// when the transport suspects that the leader's process has exited.
   private long fastFailoverAt = NEVER;
 
-  /** The highest index received in a ReadIndex reply. Such an index is committed. */
+  /// The highest index received in a ReadIndex reply. Such an index is committed.
   private long confirmedReadIndex;
 
   private boolean isQuiescent;
@@ -65,13 +56,11 @@ final class Follower implements Role {
     this.lastLeaderContact = state.now();
   }
 
-  /**
-   * Creates a follower that keeps the previous role's election deadline. Only leader contact or a
-   * granted vote resets the election timer; a higher term alone does not (§5.2).
-   *
-   * <p>This matters when pre-vote is disabled. A node with an outdated log and the shortest timeout
-   * could otherwise campaign forever, never winning but always resetting the other nodes' timers.
-   */
+  /// Creates a follower that keeps the previous role's election deadline. Only leader contact or a
+  /// granted vote resets the election timer; a higher term alone does not (§5.2).
+  ///
+  /// This matters when pre-vote is disabled. A node with an outdated log and the shortest timeout
+  /// could otherwise campaign forever, never winning but always resetting the other nodes' timers.
   static Follower keepingDeadline(CoreState state, Role before) {
     Follower next = new Follower(state, null);
     next.deadlineCap = before.electionDeadline();
@@ -103,7 +92,7 @@ final class Follower implements Role {
 
   // ---- messages from the leader
 
-  /** Records a message from the current leader, which resets the election timer. */
+  /// Records a message from the current leader, which resets the election timer.
   void onLeaderContact(Peer from) {
     leader = from;
     deadlineCap = NEVER;
@@ -119,10 +108,8 @@ final class Follower implements Role {
     state.notifyRole(name(), leader());
   }
 
-  /**
-   * Handles AppendEntries (Figure 2, receiver rules 2 to 5). The leader uses a higher stream ID
-   * after each reconnection, and messages with an outdated ID are ignored (protocol.md rule 6).
-   */
+  /// Handles AppendEntries (Figure 2, receiver rules 2 to 5). The leader uses a higher stream ID
+  /// after each reconnection, and messages with an outdated ID are ignored (protocol.md rule 6).
   void onAppendEntries(Message.AppendEntries message, Peer sender) {
     if (message.replication() < state.termState().verifiedStreamId()) {
       return;
@@ -147,7 +134,7 @@ final class Follower implements Role {
     state.sendWhenDurable(sender, reply(message, true, last, List.of()));
   }
 
-  /** Handles a snapshot chunk. The log does not change until the snapshot is complete (§7). */
+  /// Handles a snapshot chunk. The log does not change until the snapshot is complete (§7).
   void onSnapshotChunk(Message.SnapshotChunk chunk, Peer sender) {
     if (chunk.replication() < state.termState().verifiedStreamId()) {
       return;
@@ -162,19 +149,15 @@ final class Follower implements Role {
     }
   }
 
-  /**
-   * Returns whether this node's state is lost or damaged, and could be rebuilt from a snapshot
-   * ending at {@code last}. That requires no gap between the snapshot and the local log
-   * (durability.md rule P6).
-   */
+  /// Returns whether this node's state is lost or damaged, and could be rebuilt from a snapshot
+  /// ending at `last`. That requires no gap between the snapshot and the local log (durability.md
+  /// rule P6).
   private boolean restoresLostState(EntryId last) {
     return state.wantsSnapshot() && last.index() >= state.log.terms().before().index();
   }
 
-  /**
-   * Handles a complete snapshot. It is installed only if its last entry is neither committed nor in
-   * the local log, so a late snapshot cannot remove acknowledged entries (protocol.md rule 21).
-   */
+  /// Handles a complete snapshot. It is installed only if its last entry is neither committed nor
+  /// in the local log, so a late snapshot cannot remove acknowledged entries (protocol.md rule 21).
   void onSnapshotReceived(Input.SnapshotReceived in) {
     EntryId last = in.meta().last();
     if (last.index() > state.commitIndex()) {
@@ -190,7 +173,7 @@ final class Follower implements Role {
     }
   }
 
-  /** Acknowledges that the log matches the leader's up to {@code index}. */
+  /// Acknowledges that the log matches the leader's up to `index`.
   private void acknowledge(long index, int replication, Peer sender) {
     state.termState().recordVerifiedIndex(replication, index);
     state.sendWhenDurable(
@@ -222,14 +205,12 @@ final class Follower implements Role {
         runs);
   }
 
-  /**
-   * Appends new entries, truncating the log only at a conflict (Figure 2, receiver rules 3 and 4).
-   * Returns false if the disk is full (durability.md rule D-e).
-   *
-   * <p>A delayed message may be a prefix of the log. If entries 4 to 6 are acknowledged and a
-   * duplicate of entry 4 arrives, truncating after it would lose two entries that the leader has
-   * counted.
-   */
+  /// Appends new entries, truncating the log only at a conflict (Figure 2, receiver rules 3 and 4).
+  /// Returns false if the disk is full (durability.md rule D-e).
+  ///
+  /// A delayed message may be a prefix of the log. If entries 4 to 6 are acknowledged and a
+  /// duplicate of entry 4 arrives, truncating after it would lose two entries that the leader has
+  /// counted.
   private boolean store(EntryBatch entries) {
     List<TermRun> runs = entries.termRuns();
     long first = state.log.terms().firstNew(runs);
@@ -243,10 +224,8 @@ final class Follower implements Role {
     return true;
   }
 
-  /**
-   * Replies to the leader once space is free, so that it resends dropped entries (durability.md
-   * rule D-e).
-   */
+  /// Replies to the leader once space is free, so that it resends dropped entries (durability.md
+  /// rule D-e).
   @Override
   public Role onDiskSpace(boolean available) {
     if (available && droppedEntries && leader != null) {
@@ -257,11 +236,9 @@ final class Follower implements Role {
     return this;
   }
 
-  /**
-   * Handles a heartbeat. Its commit index is used only if an AppendEntries message with the same
-   * stream ID has shown that the local log matches the leader's. The leader changes that ID at each
-   * reconnection (protocol.md rule 6).
-   */
+  /// Handles a heartbeat. Its commit index is used only if an AppendEntries message with the same
+  /// stream ID has shown that the local log matches the leader's. The leader changes that ID at
+  /// each reconnection (protocol.md rule 6).
   void onHeartbeat(Message.Heartbeat beat, Peer sender) {
     if (beat.replication() == state.termState().verifiedStreamId()) {
       commitUpTo(beat.commit());
@@ -284,7 +261,7 @@ final class Follower implements Role {
     }
   }
 
-  /** Whether the state machine could not apply the group's next command (protocol.md rule 44). */
+  /// Whether the state machine could not apply the group's next command (protocol.md rule 44).
   private boolean isGroupLevelTooOld() {
     return !state.config.canReplayHistory()
         && !state.members.isCommittedMembershipLost()
@@ -292,11 +269,9 @@ final class Follower implements Role {
             < state.config.oldestApplicationLevel();
   }
 
-  /**
-   * Asks for a snapshot that the local log reaches. A state machine that has dropped old
-   * application levels also needs one from after their end, and none exists before the group has
-   * been raised (protocol.md rule 44).
-   */
+  /// Asks for a snapshot that the local log reaches. A state machine that has dropped old
+  /// application levels also needs one from after their end, and none exists before the group has
+  /// been raised (protocol.md rule 44).
   private void requestSnapshot(Peer sender, int replication) {
     if (isGroupLevelTooOld()) {
       return;
@@ -309,10 +284,8 @@ final class Follower implements Role {
         sender, new Message.StateLostReply(state.self(), state.term(), replication, atLeast));
   }
 
-  /**
-   * Commits up to the leader's commit index, but only as far as the local log is known to match the
-   * leader's (Figure 2, rule 5).
-   */
+  /// Commits up to the leader's commit index, but only as far as the local log is known to match
+  /// the leader's (Figure 2, rule 5).
   private void commitUpTo(long leaderCommit) {
     long index = Math.min(leaderCommit, state.termState().verifiedIndex());
     if (index > state.commitIndex()) {
@@ -320,25 +293,21 @@ final class Follower implements Role {
     }
   }
 
-  /**
-   * Commits up to the index of a ReadIndex reply, so that the read need not wait for the next
-   * heartbeat (protocol.md rule 33).
-   */
+  /// Commits up to the index of a ReadIndex reply, so that the read need not wait for the next
+  /// heartbeat (protocol.md rule 33).
   void onReadIndexConfirmed(long index) {
     confirmedReadIndex = Math.max(confirmedReadIndex, index);
     commitUpTo(confirmedReadIndex);
   }
 
-  /**
-   * Handles the leader's notice that it has given up its read lease. This node drops its promise
-   * not to vote, so that a successor can be elected (protocol.md rule 32).
-   */
+  /// Handles the leader's notice that it has given up its read lease. This node drops its promise
+  /// not to vote, so that a successor can be elected (protocol.md rule 32).
   void onLeaseRelease(Peer sender) {
     state.leaseGrant.release();
     state.sendAfterTermAndVote(sender, new Message.ReleaseReply(state.self(), state.term()));
   }
 
-  /** Campaigns immediately as the target of a leadership transfer, if eligible (thesis §3.10). */
+  /// Campaigns immediately as the target of a leadership transfer, if eligible (thesis §3.10).
   Role onTimeoutNow() {
     // A leader that knows of the drain chooses this replica only as a last resort.
     // An outvoted replica is none, because it would only pass the leadership on.
@@ -388,15 +357,13 @@ final class Follower implements Role {
 
   // ---- election timer
 
-  /**
-   * Schedules an early election because the transport suspects that the leader's process has exited
-   * (protocol.md rule 30). All followers notice at about the same time. Each stops treating the
-   * leader as live before the first election starts, and they take turns by priority and membership
-   * order to avoid a split vote.
-   *
-   * <p>This requires pre-vote and check-quorum. Without both, one false suspicion could depose a
-   * healthy leader.
-   */
+  /// Schedules an early election because the transport suspects that the leader's process has
+  /// exited (protocol.md rule 30). All followers notice at about the same time. Each stops treating
+  /// the leader as live before the first election starts, and they take turns by priority and
+  /// membership order to avoid a split vote.
+  ///
+  /// This requires pre-vote and check-quorum. Without both, one false suspicion could depose a
+  /// healthy leader.
   @Override
   public void onLeaderExitHint(Input.LeaderGone hint) {
     CoreConfig config = state.config;
@@ -425,17 +392,15 @@ final class Follower implements Role {
     deadlineCap = state.now();
   }
 
-  /**
-   * Postpones any early election that this node scheduled after the leader's exit, so that the
-   * candidate which just got its pre-vote has time to win.
-   */
+  /// Postpones any early election that this node scheduled after the leader's exit, so that the
+  /// candidate which just got its pre-vote has time to win.
   @Override
   public void onPreVoteGranted(Peer candidate) {
     fastFailoverAt =
         Math.max(fastFailoverAt, state.now() + 2 * state.config.failoverStaggerNanos());
   }
 
-  /** Restarts the election timer after granting a vote (§5.2). */
+  /// Restarts the election timer after granting a vote (§5.2).
   void onVoteGranted() {
     fastFailoverAt = NEVER;
     deadlineCap = NEVER;
@@ -443,10 +408,8 @@ final class Follower implements Role {
     termOrVotePending = !state.isTermAndVoteDurable();
   }
 
-  /**
-   * Starts the election timer once the term and vote are durable. Replies wait for that write, so
-   * starting the timer earlier would count this node's disk delay against its peers.
-   */
+  /// Starts the election timer once the term and vote are durable. Replies wait for that write, so
+  /// starting the timer earlier would count this node's disk delay against its peers.
   @Override
   public Role onDurable() {
     if (termOrVotePending && state.isTermAndVoteDurable()) {
@@ -467,11 +430,9 @@ final class Follower implements Role {
     return termOrVotePending ? NEVER : deadline();
   }
 
-  /**
-   * Returns when to start an election. If this node has granted the leader a read lease, it must
-   * wait until the grant expires. A random delay is added in that case, because all voters' grants
-   * expire together and the vote would split.
-   */
+  /// Returns when to start an election. If this node has granted the leader a read lease, it must
+  /// wait until the grant expires. A random delay is added in that case, because all voters' grants
+  /// expire together and the vote would split.
   private long deadline() {
     long grantExpiresAt = state.leaseGrant.expiresAt();
     long jitter = electionTimeout - state.config.electionTimeoutNanos();
@@ -480,10 +441,8 @@ final class Follower implements Role {
         timerExpiresAt() >= grantExpiresAt ? timerExpiresAt() : grantExpiresAt + jitter);
   }
 
-  /**
-   * Returns when the election timer expires (§5.2). A sole voter need not wait, unless a departing
-   * leader has yet to commit the change that made it the sole voter.
-   */
+  /// Returns when the election timer expires (§5.2). A sole voter need not wait, unless a departing
+  /// leader has yet to commit the change that made it the sole voter.
   private long timerExpiresAt() {
     return leader == null && state.members.selfIsOnlyVoter() && mayCampaign()
         ? timerStartedAt
@@ -506,10 +465,8 @@ final class Follower implements Role {
     return mayCampaign() ? new Candidate(state) : new Follower(state, null);
   }
 
-  /**
-   * Returns whether this node could serve as leader, which takes a working disk (durability.md rule
-   * D-e) and intact state (durability.md rule P6).
-   */
+  /// Returns whether this node could serve as leader, which takes a working disk (durability.md
+  /// rule D-e) and intact state (durability.md rule P6).
   private boolean mayCampaign() {
     return !state.hasLostState() && state.disk.hasSpace() && !state.disk.isStalled(state.now());
   }

@@ -3,40 +3,32 @@ package io.bowline.raft.core;
 import io.bowline.raft.model.Peer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The leader's replication state for one follower: match index, next index, in-flight messages and
- * liveness (§5.3).
- *
- * <p>The leader first probes for the last index at which the logs match, then pipelines entries up
- * to a window. Each election or reconnection starts a replication stream with a new ID.
- * Acknowledgements from an older stream are ignored, because the follower may have lost data since
- * (protocol.md rule 6).
- *
- * <p>Times are in nanoseconds on the leader's monotonic clock. Owned by the Raft stage, and
- * discarded when the leadership ends.
- */
+/// The leader's replication state for one follower: match index, next index, in-flight messages and
+/// liveness (§5.3).
+///
+/// The leader first probes for the last index at which the logs match, then pipelines entries up to
+/// a window. Each election or reconnection starts a replication stream with a new ID.
+/// Acknowledgements from an older stream are ignored, because the follower may have lost data since
+/// (protocol.md rule 6).
+///
+/// Times are in nanoseconds on the leader's monotonic clock. Owned by the Raft stage, and discarded
+/// when the leadership ends.
 final class FollowerProgress {
-  /** How the leader replicates to the follower. */
+  /// How the leader replicates to the follower.
   enum State {
-    /** Sends one batch at a time until the follower accepts one. */
+    /// Sends one batch at a time until the follower accepts one.
     PROBE,
-    /**
-     * Searches for the index where the logs match by sending empty AppendEntries messages. Used
-     * when entries would probably be rejected or lost, so that sending them would be wasteful.
-     */
+    /// Searches for the index where the logs match by sending empty AppendEntries messages. Used
+    /// when entries would probably be rejected or lost, so that sending them would be wasteful.
     PROBE_WITHOUT_ENTRIES,
-    /**
-     * The logs match, so the leader sends batches without waiting for replies, up to the limit on
-     * unacknowledged data.
-     */
+    /// The logs match, so the leader sends batches without waiting for replies, up to the limit on
+    /// unacknowledged data.
     REPLICATE,
-    /**
-     * Sends a snapshot, because the follower's next entry is compacted or below its minimum
-     * snapshot index.
-     */
+    /// Sends a snapshot, because the follower's next entry is compacted or below its minimum
+    /// snapshot index.
     SNAPSHOT;
 
-    /** Returns the name used in status reports, which do not distinguish the two probe states. */
+    /// Returns the name used in status reports, which do not distinguish the two probe states.
     @Override
     public String toString() {
       return switch (this) {
@@ -47,164 +39,129 @@ final class FollowerProgress {
     }
   }
 
-  /** A large batch that is sent more often than this is being lost, not delayed. */
+  /// A large batch that is sent more often than this is being lost, not delayed.
   private static final int MAX_LARGE_BATCH_SENDS = 2;
 
-  /** A shorter pause between batches would cost more in timers than it saves. */
+  /// A shorter pause between batches would cost more in timers than it saves.
   private static final long MIN_PACING_NANOS = 250_000;
 
-  /** How long the status shows that a follower has lost entries: one day. */
+  /// How long the status shows that a follower has lost entries: one day.
   private static final long LOSS_REPORT_NANOS = 86_400_000_000_000L;
 
-  /** The follower that this progress describes. */
+  /// The follower that this progress describes.
   private final Peer peer;
 
-  /** The ID of the current replication stream, which replies echo. Invariant: it only grows. */
+  /// The ID of the current replication stream, which replies echo. Invariant: it only grows.
   private int streamId;
 
-  /**
-   * Whether the follower has accepted or rejected an append on the current stream. Until then,
-   * {@link #matchIndex} comes from an earlier stream and may fall. Afterwards it only grows.
-   */
+  /// Whether the follower has accepted or rejected an append on the current stream. Until then,
+  /// [#matchIndex] comes from an earlier stream and may fall. Afterwards it only grows.
   private boolean hasReplied;
 
-  /**
-   * How the leader replicates to the follower. An accepted append leads to {@code REPLICATE}; a
-   * rejection, a lost batch or a new stream leads back to probing.
-   */
+  /// How the leader replicates to the follower. An accepted append leads to `REPLICATE`; a
+  /// rejection, a lost batch or a new stream leads back to probing.
   private State state = State.PROBE;
 
-  /**
-   * Index of the next entry to send. In {@code REPLICATE} it advances with each send, so the
-   * entries between {@link #matchIndex} and it are in flight. While probing, it is a guess that
-   * each rejection lowers.
-   */
+  /// Index of the next entry to send. In `REPLICATE` it advances with each send, so the entries
+  /// between [#matchIndex] and it are in flight. While probing, it is a guess that each rejection
+  /// lowers.
   private long nextIndex;
 
-  /**
-   * Highest index known to be durable on the follower. Invariant: {@code matchIndex < nextIndex}.
-   */
+  /// Highest index known to be durable on the follower. Invariant: `matchIndex < nextIndex`.
   private long matchIndex;
 
-  /**
-   * The highest index that the follower acknowledged in this term before the current stream began,
-   * or 0 after its loss was reported.
-   */
+  /// The highest index that the follower acknowledged in this term before the current stream began,
+  /// or 0 after its loss was reported.
   private long acknowledgedEarlier;
 
-  /** The acknowledged index at the follower's latest loss of entries, or 0. */
+  /// The acknowledged index at the follower's latest loss of entries, or 0.
   private long lostUpTo;
 
-  /** When the leader detected that loss. Meaningless while {@link #lostUpTo} is 0. */
+  /// When the leader detected that loss. Meaningless while [#lostUpTo] is 0.
   private long lostAt;
 
-  /** Batches sent but not yet acknowledged. */
+  /// Batches sent but not yet acknowledged.
   private final UnackedBatches inflight = new UnackedBatches();
 
-  /**
-   * The congestion limit on the entry or snapshot bytes in flight. Each stream starts with a new
-   * one.
-   */
+  /// The congestion limit on the entry or snapshot bytes in flight. Each stream starts with a new
+  /// one.
   private SendWindow window = new SendWindow();
 
-  /**
-   * When the retransmission timer last restarted: at a send with nothing in flight, at the
-   * acknowledgement of a batch, or at a probe for stalled batches.
-   */
+  /// When the retransmission timer last restarted: at a send with nothing in flight, at the
+  /// acknowledgement of a batch, or at a probe for stalled batches.
   private long windowMovedAt;
 
-  /** When the oldest in-flight batch became the oldest. Probes do not restart this time. */
+  /// When the oldest in-flight batch became the oldest. Probes do not restart this time.
   private long oldestInflightSince;
 
-  /** Whether {@link #takeSlowEntryBytes} has reported an entry in this term. */
+  /// Whether [#takeSlowEntryBytes] has reported an entry in this term.
   private boolean reportedSlowEntry;
 
-  /** How often a large batch was sent first in an empty window since the match index last rose. */
+  /// How often a large batch was sent first in an empty window since the match index last rose.
   private int largeBatchSends;
 
-  /**
-   * The retransmission backoff. It grows each time in-flight batches time out, and resets when the
-   * follower accepts an append.
-   */
+  /// The retransmission backoff. It grows each time in-flight batches time out, and resets when the
+  /// follower accepts an append.
   private final RetransmitBackoff backoff = new RetransmitBackoff();
 
-  /**
-   * The first index of the entries that the runtime was asked to send ({@link Effect.SendEntries})
-   * and has not yet reported on, or 0 if there are none.
-   */
+  /// The first index of the entries that the runtime was asked to send ([Effect.SendEntries]) and
+  /// has not yet reported on, or 0 if there are none.
   private long requestedIndex;
 
-  /** The earliest time for the next pipelined batch. See {@link #pace}. */
+  /// The earliest time for the next pipelined batch. See [#pace].
   private long pacedUntil = Long.MIN_VALUE;
 
-  /**
-   * The earliest time for the next append after a failed send, or {@code Long.MIN_VALUE} if no send
-   * has failed on the current stream.
-   */
+  /// The earliest time for the next append after a failed send, or `Long.MIN_VALUE` if no send has
+  /// failed on the current stream.
   private long retryAt = Long.MIN_VALUE;
 
-  /** The progress of a snapshot transfer. A follower can request one in any {@link #state}. */
+  /// The progress of a snapshot transfer. A follower can request one in any [#state].
   private final SnapshotSendState snapshot = new SnapshotSendState();
 
-  /**
-   * The minimum snapshot index, or 0. Up to it, a new learner must get a snapshot instead of
-   * entries (protocol.md rule 43). It never rises once it is set, because a moving target might
-   * never be reached.
-   */
+  /// The minimum snapshot index, or 0. Up to it, a new learner must get a snapshot instead of
+  /// entries (protocol.md rule 43). It never rises once it is set, because a moving target might
+  /// never be reached.
   private long minSnapshotIndex;
 
-  /** Whether the minimum snapshot index was set in this term, even if it has been dropped since. */
+  /// Whether the minimum snapshot index was set in this term, even if it has been dropped since.
   private boolean wasMinSnapshotIndexSet;
 
-  /** The leader's last index when the current replication stream started. */
+  /// The leader's last index when the current replication stream started.
   private long streamStartIndex;
 
-  /**
-   * The sequence number of the latest heartbeat that the follower has acknowledged since
-   * replication to it last restarted.
-   */
+  /// The sequence number of the latest heartbeat that the follower has acknowledged since
+  /// replication to it last restarted.
   private long round;
 
-  /**
-   * When the leader sent the latest heartbeat that the follower has acknowledged, even if it was
-   * sent before a reconnection.
-   */
+  /// When the leader sent the latest heartbeat that the follower has acknowledged, even if it was
+  /// sent before a reconnection.
   private long lastContact;
 
-  /**
-   * When the latest heartbeat reply arrived or the current stream started, whichever is later. The
-   * leader resets a connection that stays silent for too long.
-   */
+  /// When the latest heartbeat reply arrived or the current stream started, whichever is later. The
+  /// leader resets a connection that stays silent for too long.
   private long silentSince;
 
-  /**
-   * When the follower was last known to be alive. Unlike {@link #lastContact}, unset until it
-   * replies.
-   */
+  /// When the follower was last known to be alive. Unlike [#lastContact], unset until it replies.
   private long lastSeenAt = Long.MIN_VALUE;
 
-  /**
-   * The applied index in the follower's latest heartbeat reply, or 0 before the first. It can fall,
-   * because a restarted follower applies its log again.
-   */
+  /// The applied index in the follower's latest heartbeat reply, or 0 before the first. It can
+  /// fall, because a restarted follower applies its log again.
   private long applied;
 
-  /** Whether the follower's latest heartbeat reply reported a full disk. */
+  /// Whether the follower's latest heartbeat reply reported a full disk.
   private boolean isDiskFull;
 
-  /** The match index when the follower's latest heartbeat reply arrived. */
+  /// The match index when the follower's latest heartbeat reply arrived.
   private long matchIndexAtReport;
 
-  /**
-   * Whether the follower's latest heartbeat reply asked not to be chosen as a successor. See {@link
-   * LeadershipWillingness}.
-   */
+  /// Whether the follower's latest heartbeat reply asked not to be chosen as a successor. See
+  /// [LeadershipWillingness].
   private boolean declinesLeadership;
 
-  /** The entry bytes sent to the follower in this term, including retransmissions. */
+  /// The entry bytes sent to the follower in this term, including retransmissions.
   private long sentBytes;
 
-  /** How long the follower has been able to serve, which decides whether it may take over. */
+  /// How long the follower has been able to serve, which decides whether it may take over.
   private final ServingHistory serving;
 
   FollowerProgress(Peer peer, int streamId, long nextIndex, long now) {
@@ -217,11 +174,9 @@ final class FollowerProgress {
     this.silentSince = now;
   }
 
-  /**
-   * Restarts replication under a new stream ID, after an election or reconnection. The first reply
-   * sets the match index, even to a lower value, because the follower may have lost data
-   * (durability.md rule P2).
-   */
+  /// Restarts replication under a new stream ID, after an election or reconnection. The first reply
+  /// sets the match index, even to a lower value, because the follower may have lost data
+  /// (durability.md rule P2).
   void startStream(int number, long leaderNextIndex, long now) {
     Invariant.REPLICATION_NUMBERS_GROW.require(number > streamId, number, streamId);
     streamId = number;
@@ -261,15 +216,13 @@ final class FollowerProgress {
 
   // ---- the minimum snapshot index
 
-  /**
-   * Returns the minimum snapshot index if the follower's next entry is at or below it, and
-   * otherwise 0.
-   */
+  /// Returns the minimum snapshot index if the follower's next entry is at or below it, and
+  /// otherwise 0.
   long minSnapshotIndex() {
     return nextIndex <= minSnapshotIndex ? minSnapshotIndex : 0;
   }
 
-  /** Sets the minimum snapshot index, unless that has happened before. */
+  /// Sets the minimum snapshot index, unless that has happened before.
   void setMinSnapshotIndexOnce(long index) {
     minSnapshotIndex = wasMinSnapshotIndexSet ? minSnapshotIndex : index;
     wasMinSnapshotIndexSet = true;
@@ -281,7 +234,7 @@ final class FollowerProgress {
 
   // ---- sending
 
-  /** Returns whether flow control allows another AppendEntries message now. */
+  /// Returns whether flow control allows another AppendEntries message now.
   boolean maySend(long lastIndex, CoreConfig config, long now) {
     if (requestedIndex != 0 || now < retryAt || state == State.SNAPSHOT) {
       return false;
@@ -299,15 +252,13 @@ final class FollowerProgress {
     return pacedUntil;
   }
 
-  /**
-   * Delays the next batch once small batches have used half of {@code maxInflightMessages}, so that
-   * the other half lasts for a round trip. Otherwise a steady stream of writes would use up the
-   * limit early in each round trip, and the later writes would wait for the next one. Batches that
-   * are at least half full are not delayed, because they could hardly grow.
-   *
-   * <p>The pause is at most a heartbeat interval, because the round trip may be far too long: the
-   * first replies of a follower that was suspended measure the suspension, not the link.
-   */
+  /// Delays the next batch once small batches have used half of `maxInflightMessages`, so that the
+  /// other half lasts for a round trip. Otherwise a steady stream of writes would use up the limit
+  /// early in each round trip, and the later writes would wait for the next one. Batches that are
+  /// at least half full are not delayed, because they could hardly grow.
+  ///
+  /// The pause is at most a heartbeat interval, because the round trip may be far too long: the
+  /// first replies of a follower that was suspended measure the suspension, not the link.
   void pace(long now, CoreConfig config) {
     int limit = config.maxInflightMessages();
     long pause = Math.min(window.roundTripNanos() / limit * 2, config.heartbeatNanos());
@@ -316,7 +267,7 @@ final class FollowerProgress {
     pacedUntil = isScarce && areSmall && pause >= MIN_PACING_NANOS ? now + pause : Long.MIN_VALUE;
   }
 
-  /** Returns the byte limit for the next message. */
+  /// Returns the byte limit for the next message.
   long nextBatchLimit(CoreConfig config) {
     long allowed = Math.min(config.maxBatchBytes(), config.maxInflightBytes() - inflight.bytes());
     return Math.min(allowed, window.nextBatchLimit(inflight.bytes()));
@@ -330,20 +281,18 @@ final class FollowerProgress {
     return inflight.bytes();
   }
 
-  /** Returns whether no batch or snapshot chunk has been in flight since the given time. */
+  /// Returns whether no batch or snapshot chunk has been in flight since the given time.
   boolean isIdleSince(long time) {
     return inflight.isEmpty() && windowMovedAt <= time && snapshot.isIdleSince(time);
   }
 
-  /** Returns whether the oldest in-flight batch may need over an election timeout to arrive. */
+  /// Returns whether the oldest in-flight batch may need over an election timeout to arrive.
   boolean awaitsLargeBatch() {
     return inflight.oldestBytes() > SendWindow.MIN_BYTES;
   }
 
-  /**
-   * Returns whether a large batch may still be crossing a slow link. It gets an election timeout
-   * for each {@link SendWindow#MIN_BYTES}, unless it keeps being lost.
-   */
+  /// Returns whether a large batch may still be crossing a slow link. It gets an election timeout
+  /// for each [SendWindow#MIN_BYTES], unless it keeps being lost.
   boolean mayBeReceiving(long now, CoreConfig config) {
     return awaitsLargeBatch()
         && largeBatchSends <= MAX_LARGE_BATCH_SENDS
@@ -351,29 +300,25 @@ final class FollowerProgress {
             <= inflight.oldestBytes() / SendWindow.MIN_BYTES;
   }
 
-  /** Returns whether a large batch has been in flight for long enough to show a slow link. */
+  /// Returns whether a large batch has been in flight for long enough to show a slow link.
   boolean isLargeBatchSlow(long now, CoreConfig config) {
     return awaitsLargeBatch() && now - oldestInflightSince > config.electionTimeoutNanos() / 2;
   }
 
-  /** Records that the runtime was asked to send entries starting at the next index. */
+  /// Records that the runtime was asked to send entries starting at the next index.
   void onSendRequested() {
     Invariant.ONE_RANGE_ASKED.require(requestedIndex == 0, nextIndex, requestedIndex);
     requestedIndex = nextIndex;
   }
 
-  /**
-   * Suspends log replication until the follower has a snapshot, because its next entry is compacted
-   * or below its minimum snapshot index.
-   */
+  /// Suspends log replication until the follower has a snapshot, because its next entry is
+  /// compacted or below its minimum snapshot index.
   void becomeSnapshot() {
     state = State.SNAPSHOT;
     inflight.clear();
   }
 
-  /**
-   * Returns whether the follower needs a snapshot, because it lags too far or has lost its state.
-   */
+  /// Returns whether the follower needs a snapshot, because it lags too far or has lost its state.
   boolean needsSnapshot(long now) {
     return state == State.SNAPSHOT || snapshot.isRequestedByFollower(now);
   }
@@ -410,10 +355,8 @@ final class FollowerProgress {
     inflight.add(lastIndex, bytes);
   }
 
-  /**
-   * Handles a failed send by pausing and then probing without entries, so that an unreachable
-   * follower causes no log reads.
-   */
+  /// Handles a failed send by pausing and then probing without entries, so that an unreachable
+  /// follower causes no log reads.
   void onSendFailed(long retryAtNanos) {
     requestedIndex = 0;
     retryAt = retryAtNanos;
@@ -421,7 +364,7 @@ final class FollowerProgress {
     state = State.PROBE_WITHOUT_ENTRIES;
   }
 
-  /** Treats all in-flight batches as lost and returns to probing. */
+  /// Treats all in-flight batches as lost and returns to probing.
   void becomeProbe() {
     if (state == State.REPLICATE) {
       probeFrom(matchIndex + 1, State.PROBE);
@@ -430,24 +373,20 @@ final class FollowerProgress {
     }
   }
 
-  /** Returns whether in-flight batches have gone unacknowledged for the retransmission timeout. */
+  /// Returns whether in-flight batches have gone unacknowledged for the retransmission timeout.
   boolean isStalled(long now, long baseTimeout) {
     return !inflight.isEmpty() && backoff.hasExpired(now - windowMovedAt, baseTimeout);
   }
 
-  /**
-   * Records that an empty AppendEntries message was sent to find out whether the unacknowledged
-   * batches were lost. Restarts the retransmission timer with twice the timeout.
-   */
+  /// Records that an empty AppendEntries message was sent to find out whether the unacknowledged
+  /// batches were lost. Restarts the retransmission timer with twice the timeout.
   void onStallProbeSent(long now) {
     backoff.onTimeout();
     windowMovedAt = now;
   }
 
-  /**
-   * Returns the size of a batch that exceeds the send window and has been in flight since the given
-   * time, or 0. Such a batch is normally one entry. At most one is reported per term.
-   */
+  /// Returns the size of a batch that exceeds the send window and has been in flight since the
+  /// given time, or 0. Such a batch is normally one entry. At most one is reported per term.
   long takeSlowEntryBytes(long since) {
     if (reportedSlowEntry
         || inflight.oldestBytes() <= Math.max(window.bytes(), SendWindow.MIN_BYTES)
@@ -484,11 +423,9 @@ final class FollowerProgress {
     Invariant.NEXT_ABOVE_MATCH.require(nextIndex > matchIndex, nextIndex, matchIndex);
   }
 
-  /**
-   * Returns whether the leader should act on the follower's rejection of {@code prevIndex}; false
-   * means that it answers an outdated message. If this is the first reply since replication
-   * restarted, also resets the match index, because the follower may have lost entries.
-   */
+  /// Returns whether the leader should act on the follower's rejection of `prevIndex`; false means
+  /// that it answers an outdated message. If this is the first reply since replication restarted,
+  /// also resets the match index, because the follower may have lost entries.
   boolean acceptRejection(long prevIndex) {
     if (!hasReplied) {
       hasReplied = true;
@@ -497,14 +434,12 @@ final class FollowerProgress {
     return prevIndex > matchIndex && (state == State.REPLICATE || prevIndex == nextIndex - 1);
   }
 
-  /**
-   * Returns the index that the follower had acknowledged if a rejection on the current stream
-   * proves that it has lost that entry, and otherwise 0. Each loss is returned once.
-   *
-   * <p>Only acknowledgements from earlier streams count. The leader received those before it sent
-   * the rejected message, so the follower had the entries before it rejected. Within one stream, a
-   * rejection may be older than an acknowledgement that overtook it.
-   */
+  /// Returns the index that the follower had acknowledged if a rejection on the current stream
+  /// proves that it has lost that entry, and otherwise 0. Each loss is returned once.
+  ///
+  /// Only acknowledgements from earlier streams count. The leader received those before it sent the
+  /// rejected message, so the follower had the entries before it rejected. Within one stream, a
+  /// rejection may be older than an acknowledgement that overtook it.
   long takeProvenLoss(long rejectedIndex, long followerLastIndex, long now) {
     long acknowledged = acknowledgedEarlier;
     if (acknowledged == 0 || (rejectedIndex > acknowledged && followerLastIndex >= acknowledged)) {
@@ -516,7 +451,7 @@ final class FollowerProgress {
     return acknowledged;
   }
 
-  /** Starts probing at {@code index}, or just after the match index if that is higher. */
+  /// Starts probing at `index`, or just after the match index if that is higher.
   void probeFrom(long index, State probe) {
     state = probe;
     nextIndex = Math.max(index, matchIndex + 1);
@@ -527,20 +462,18 @@ final class FollowerProgress {
     return streamStartIndex;
   }
 
-  /**
-   * Returns the highest index that the follower has both stored and applied. Applying counts
-   * because a new leader with an apply backlog could not serve requests (protocol.md rule 24).
-   */
+  /// Returns the highest index that the follower has both stored and applied. Applying counts
+  /// because a new leader with an apply backlog could not serve requests (protocol.md rule 24).
   long caughtUpIndex() {
     return Math.min(matchIndex, applied);
   }
 
-  /** Returns the entry and snapshot bytes that this leader has sent to the follower. */
+  /// Returns the entry and snapshot bytes that this leader has sent to the follower.
   long sentBytes() {
     return sentBytes + snapshot.storedBytes();
   }
 
-  /** Records the applied index and disk state from a heartbeat reply. */
+  /// Records the applied index and disk state from a heartbeat reply.
   void updateCondition(long appliedIndex, boolean full) {
     applied = appliedIndex;
     isDiskFull = full;
@@ -571,7 +504,7 @@ final class FollowerProgress {
     return serving;
   }
 
-  /** Returns whether the follower was known to be alive in the last {@code within} nanoseconds. */
+  /// Returns whether the follower was known to be alive in the last `within` nanoseconds.
   boolean isAlive(long now, long within) {
     return lastSeenAt > now - within;
   }
@@ -589,10 +522,8 @@ final class FollowerProgress {
 
   // ---- heartbeat rounds
 
-  /**
-   * Records a heartbeat reply. If the heartbeat was sent before the last reconnection, the reply
-   * shows that the follower is alive, but does not count toward confirming leadership for reads.
-   */
+  /// Records a heartbeat reply. If the heartbeat was sent before the last reconnection, the reply
+  /// shows that the follower is alive, but does not count toward confirming leadership for reads.
   void onHeartbeatReply(long number, int replyStreamId, long sentAt, long now) {
     lastContact = Math.max(lastContact, sentAt);
     lastSeenAt = Math.max(lastSeenAt, sentAt);
@@ -606,16 +537,14 @@ final class FollowerProgress {
     return round;
   }
 
-  /**
-   * Returns the time of last contact, which the leader uses to decide whether it has lost its
-   * quorum. This is when the last acknowledged heartbeat was sent, not when the reply arrived: a
-   * delayed reply does not show that the follower still accepts this leader (thesis §6.2).
-   */
+  /// Returns the time of last contact, which the leader uses to decide whether it has lost its
+  /// quorum. This is when the last acknowledged heartbeat was sent, not when the reply arrived: a
+  /// delayed reply does not show that the follower still accepts this leader (thesis §6.2).
   long lastContact() {
     return lastContact;
   }
 
-  /** Returns the time of the last heartbeat reply or reconnection, whichever is later. */
+  /// Returns the time of the last heartbeat reply or reconnection, whichever is later.
   long silentSince() {
     return silentSince;
   }

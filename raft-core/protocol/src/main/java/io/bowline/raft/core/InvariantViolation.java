@@ -1,8 +1,6 @@
 package io.bowline.raft.core;
 
-/**
- * Signals a bug in Bowline. The replica halts and keeps its files rather than risk wrong results.
- */
+/// Signals a bug in Bowline. The replica halts and keeps its files rather than risk wrong results.
 final class InvariantViolation extends IllegalStateException {
   private static final long serialVersionUID = 1L;
 
@@ -13,7 +11,7 @@ final class InvariantViolation extends IllegalStateException {
     this.invariant = invariant.name();
   }
 
-  /** Returns the invariant's name, as listed in docs/design/protocol.md. */
+  /// Returns the invariant's name, as listed in docs/design/protocol.md.
   String invariant() {
     return invariant;
   }

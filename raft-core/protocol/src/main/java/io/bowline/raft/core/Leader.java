@@ -9,15 +9,13 @@ import io.bowline.raft.protocol.Frame;
 import io.bowline.raft.protocol.Message;
 import java.util.List;
 
-/**
- * The leader role (Raft paper, Figure 2). It accepts proposals and reads, sends heartbeats and
- * advances the commit index. {@link Replicator} handles the individual followers.
- *
- * <p>Each election victory creates a new instance, and stepping down discards it, so no state needs
- * resetting. State that must outlive the role belongs in {@link CoreState}.
- */
+/// The leader role (Raft paper, Figure 2). It accepts proposals and reads, sends heartbeats and
+/// advances the commit index. [Replicator] handles the individual followers.
+///
+/// Each election victory creates a new instance, and stepping down discards it, so no state needs
+/// resetting. State that must outlive the role belongs in [CoreState].
 final class Leader implements Role {
-  /** The number of recent heartbeat rounds whose exact send times are kept. */
+  /// The number of recent heartbeat rounds whose exact send times are kept.
   private static final int ROUNDS_KEPT = 256;
 
   final LeadershipTransferDriver transfers;
@@ -37,22 +35,18 @@ final class Leader implements Role {
 
   private final long[] roundSentAt = new long[ROUNDS_KEPT];
 
-  /**
-   * Send times of older rounds. Reads can start thousands of rounds before a distant member
-   * replies.
-   */
+  /// Send times of older rounds. Reads can start thousands of rounds before a distant member
+  /// replies.
   private final CounterHistory roundHistory;
 
   private long round;
   private long nextHeartbeatAt;
 
-  /**
-   * When the leader last checked for timed-out membership changes, timed-out waits for an applied
-   * index, and reasons to transfer leadership.
-   */
+  /// When the leader last checked for timed-out membership changes, timed-out waits for an applied
+  /// index, and reasons to transfer leadership.
   private long lastPeriodicCheckAt;
 
-  /** Proposed batches that are not yet committed. */
+  /// Proposed batches that are not yet committed.
   private final UnackedBatches uncommitted = new UnackedBatches();
 
   Leader(CoreState state) {
@@ -73,10 +67,8 @@ final class Leader implements Role {
     this.changes = new MembershipChangeDriver(state, replicator, serving, termStartIndex);
   }
 
-  /**
-   * Appends a no-op, because entries of earlier terms commit only with one of the current term
-   * (§8).
-   */
+  /// Appends a no-op, because entries of earlier terms commit only with one of the current term
+  /// (§8).
   @Override
   public Role begin() {
     state.appendNoOp(replicatedTime());
@@ -95,11 +87,9 @@ final class Leader implements Role {
     return state.self();
   }
 
-  /**
-   * Returns the timestamp for a new entry: the time at which this leader started, plus the
-   * monotonic time elapsed since. Timestamps thus never decrease along the log, even if the nodes'
-   * clocks disagree (protocol.md rule 13).
-   */
+  /// Returns the timestamp for a new entry: the time at which this leader started, plus the
+  /// monotonic time elapsed since. Timestamps thus never decrease along the log, even if the nodes'
+  /// clocks disagree (protocol.md rule 13).
   private long replicatedTime() {
     return replicatedTimeAt(state.now());
   }
@@ -108,11 +98,9 @@ final class Leader implements Role {
     return Math.min(EntryId.MAX_NUMBER, timeAtElection + nowNanos - electedAt);
   }
 
-  /**
-   * Appends a no-op if the last entry is older than an election timeout. The idle time is then in
-   * the log, where a restart cannot lose it (protocol.md rule 13). Waiting for the previous entry
-   * to commit keeps the log from growing without a quorum.
-   */
+  /// Appends a no-op if the last entry is older than an election timeout. The idle time is then in
+  /// the log, where a restart cannot lose it (protocol.md rule 13). Waiting for the previous entry
+  /// to commit keeps the log from growing without a quorum.
   void recordTime() {
     if (replicatedTime() - state.replicatedTime() > state.config.electionTimeoutNanos()
         && state.commitIndex() == state.log.lastIndex()
@@ -146,10 +134,8 @@ final class Leader implements Role {
     }
   }
 
-  /**
-   * Appends a no-op if the state machine is overloaded with nothing to apply, as by queries. The
-   * applied indexes then show whether another voter can do better.
-   */
+  /// Appends a no-op if the state machine is overloaded with nothing to apply, as by queries. The
+  /// applied indexes then show whether another voter can do better.
   void onStateMachineOverloaded() {
     if (state.applied() == state.log.lastIndex()
         && state.disk.hasSpace()
@@ -189,10 +175,8 @@ final class Leader implements Role {
     }
   }
 
-  /**
-   * Steps down once a membership in which this node does not vote has committed. The best voter is
-   * asked to campaign at once, which saves an election timeout (protocol.md rule 26).
-   */
+  /// Steps down once a membership in which this node does not vote has committed. The best voter is
+  /// asked to campaign at once, which saves an election timeout (protocol.md rule 26).
   private Role stepDownIfNotVoter() {
     if (!changes.leaderMustStepDown()) {
       return this;
@@ -268,7 +252,7 @@ final class Leader implements Role {
     }
   }
 
-  /** Drops optional snapshots first, because they are no reason to step down. */
+  /// Drops optional snapshots first, because they are no reason to step down.
   void onPeerSnapshotFailed() {
     replicator.onPeerSnapshotFailed();
     transfers.onPeerSnapshotFailed();
@@ -295,14 +279,12 @@ final class Leader implements Role {
     }
   }
 
-  /**
-   * Commits the highest index that is durable on a quorum, provided that its entry is from this
-   * term. Earlier entries commit with it (§5.3, §5.4.2).
-   *
-   * <p>Counting replicas of an older entry is unsafe (Figure 8). An entry of term 2 may be on three
-   * of five nodes, yet a node whose last entry has term 3 can still win an election and overwrite
-   * it.
-   */
+  /// Commits the highest index that is durable on a quorum, provided that its entry is from this
+  /// term. Earlier entries commit with it (§5.3, §5.4.2).
+  ///
+  /// Counting replicas of an older entry is unsafe (Figure 8). An entry of term 2 may be on three
+  /// of five nodes, yet a node whose last entry has term 3 can still win an election and overwrite
+  /// it.
   private void advanceCommit() {
     long quorumIndex = replicator.quorumMatchIndex();
     if (!state.disk.hasSpace()) {
@@ -325,10 +307,8 @@ final class Leader implements Role {
 
   // ---- heartbeats, check-quorum, reads
 
-  /**
-   * Starts a heartbeat round. Round numbers are never reused, so an old reply cannot confirm a new
-   * read.
-   */
+  /// Starts a heartbeat round. Round numbers are never reused, so an old reply cannot confirm a new
+  /// read.
   private void broadcastHeartbeat() {
     round++;
     roundSentAt[(int) (round % ROUNDS_KEPT)] = state.now();
@@ -384,14 +364,12 @@ final class Leader implements Role {
     transfers.maybeStartTransfer(changes.isIdle());
   }
 
-  /**
-   * Queues reads until a heartbeat round confirms leadership. They are refused until this leader
-   * has committed an entry of its own term (thesis §6.4).
-   *
-   * <p>Before that, its commit index may be stale. If the old leader acknowledged entry 9 and
-   * crashed, the new leader has that entry but may only know commit index 7. A read at 7 would miss
-   * the write.
-   */
+  /// Queues reads until a heartbeat round confirms leadership. They are refused until this leader
+  /// has committed an entry of its own term (thesis §6.4).
+  ///
+  /// Before that, its commit index may be stale. If the old leader acknowledged entry 9 and
+  /// crashed, the new leader has that entry but may only know commit index 7. A read at 7 would
+  /// miss the write.
   void read(Input.Read read) {
     if (!canServeReads()) {
       state.refuse(read.ticket(), new Refusal.NotLeader());
@@ -401,12 +379,10 @@ final class Leader implements Role {
     confirmPendingReads();
   }
 
-  /**
-   * Handles a follower's request for the commit index at which it may serve its waiting reads. The
-   * leader must first confirm that a quorum still follows it. The request itself shows that this
-   * follower did so after the reads arrived. If the leader and this follower form a quorum, no
-   * heartbeat round is therefore needed (protocol.md rule 33).
-   */
+  /// Handles a follower's request for the commit index at which it may serve its waiting reads. The
+  /// leader must first confirm that a quorum still follows it. The request itself shows that this
+  /// follower did so after the reads arrived. If the leader and this follower form a quorum, no
+  /// heartbeat round is therefore needed (protocol.md rule 33).
   private void onReadIndex(Message.ReadIndex request, Peer sender) {
     Peer self = state.selfPeer();
     if (Quorum.isReached(
@@ -422,10 +398,8 @@ final class Leader implements Role {
     return state.commitIndex() >= termStartIndex;
   }
 
-  /**
-   * Serves reads immediately under a valid lease. Otherwise they wait for a heartbeat round, which
-   * also renews the lease (protocol.md rule 31).
-   */
+  /// Serves reads immediately under a valid lease. Otherwise they wait for a heartbeat round, which
+  /// also renews the lease (protocol.md rule 31).
   void read(Input.LeaseRead read) {
     if (canServeReads() && lease.isValid()) {
       state.readsReady(read.ticket(), state.commitIndex());
@@ -447,10 +421,8 @@ final class Leader implements Role {
     return state.now() < quorumDeadline();
   }
 
-  /**
-   * Returns when this leader must step down unless it hears from a quorum again. Winning the
-   * election counts as hearing from one.
-   */
+  /// Returns when this leader must step down unless it hears from a quorum again. Winning the
+  /// election counts as hearing from one.
   private long quorumDeadline() {
     long contact = replicator.quorumContact();
     return contact == Long.MAX_VALUE
@@ -512,10 +484,8 @@ final class Leader implements Role {
     quiescence.onCoalescedHeartbeat(heard);
   }
 
-  /**
-   * Returns whether this leader has lost its quorum (thesis §6.2) or cannot write. Its heartbeats
-   * would otherwise prevent the election of a working leader (protocol.md rule 18).
-   */
+  /// Returns whether this leader has lost its quorum (thesis §6.2) or cannot write. Its heartbeats
+  /// would otherwise prevent the election of a working leader (protocol.md rule 18).
   private boolean mustStepDown() {
     boolean quorumIsGone = state.config.checkQuorum() && state.now() >= quorumDeadline();
     // Writes also stall on a full disk, but the leader can still serve reads then.

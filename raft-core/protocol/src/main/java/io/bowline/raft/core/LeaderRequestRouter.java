@@ -6,7 +6,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.TransferOutcome;
 
-/** Passes leader-only requests to the {@link Leader}, and refuses them in any other role. */
+/// Passes leader-only requests to the [Leader], and refuses them in any other role.
 final class LeaderRequestRouter {
   private final CoreState state;
 

@@ -8,15 +8,13 @@ import io.bowline.raft.model.TransferOutcome.Refused;
 import io.bowline.raft.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tracks a leadership transfer from its start to its outcome (protocol.md rule 28). It outlives the
- * {@link Leader} that started it, because the node learns who won only after stepping down. Until
- * then, {@link LeadershipTransferDriver} performs the steps. Proposals wait during the transfer,
- * for at most one election timeout.
- */
+/// Tracks a leadership transfer from its start to its outcome (protocol.md rule 28). It outlives
+/// the [Leader] that started it, because the node learns who won only after stepping down. Until
+/// then, [LeadershipTransferDriver] performs the steps. Proposals wait during the transfer, for at
+/// most one election timeout.
 final class LeadershipTransfer {
 
-  /** The request ID used for a transfer whose outcome no caller waits for. */
+  /// The request ID used for a transfer whose outcome no caller waits for.
   static final long NO_TICKET = 0;
 
   private final CoreState state;
@@ -25,14 +23,14 @@ final class LeadershipTransfer {
   private long term;
   private @Nullable NodeId target;
 
-  /** Whether TimeoutNow was sent. After that, a transfer that times out may still take effect. */
+  /// Whether TimeoutNow was sent. After that, a transfer that times out may still take effect.
   private boolean timeoutNowSent;
 
   LeadershipTransfer(CoreState state) {
     this.state = state;
   }
 
-  /** Starts a transfer to the given member, or to the first ready voter if {@code to} is null. */
+  /// Starts a transfer to the given member, or to the first ready voter if `to` is null.
   void begin(long requestTicket, @Nullable NodeId to, String why) {
     ticket = requestTicket;
     target = to;
@@ -59,9 +57,7 @@ final class LeadershipTransfer {
     state.sendAfterTermAndVote(successor, new Message.TimeoutNow(state.self(), state.term()));
   }
 
-  /**
-   * Ends the transfer if its outcome is known or its deadline has passed. Called after every step.
-   */
+  /// Ends the transfer if its outcome is known or its deadline has passed. Called after every step.
   void checkOutcome(Role role) {
     if (!isInProgress()) {
       return;

@@ -12,32 +12,24 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Performs the leader's steps of a {@link LeadershipTransfer} (thesis §3.10). A transfer starts on
- * request, when the host is drained, when a voter has a higher priority, or when the local disk or
- * state machine is failing. The leader waits until a successor has its entire log, releases its
- * lease, and sends TimeoutNow (protocol.md rules 28, 29).
- */
+/// Performs the leader's steps of a [LeadershipTransfer] (thesis §3.10). A transfer starts on
+/// request, when the host is drained, when a voter has a higher priority, or when the local disk or
+/// state machine is failing. The leader waits until a successor has its entire log, releases its
+/// lease, and sends TimeoutNow (protocol.md rules 28, 29).
 final class LeadershipTransferDriver {
 
-  /**
-   * The number of election timeouts for which a higher-priority voter must stay able to serve
-   * before leadership is transferred to it.
-   */
+  /// The number of election timeouts for which a higher-priority voter must stay able to serve
+  /// before leadership is transferred to it.
   private static final int PROBATION_TIMEOUTS = 10;
 
-  /**
-   * The election timeouts for which a voter must be able to serve before it relieves a slow leader.
-   * A shorter time than the leader has lagged would prove nothing.
-   */
+  /// The election timeouts for which a voter must be able to serve before it relieves a slow
+  /// leader. A shorter time than the leader has lagged would prove nothing.
   private static final int MIN_RELIEF_TIMEOUTS = ServingMonitor.GIVE_WAY_TIMEOUTS;
 
   private static final int MAX_RELIEF_TIMEOUTS = 30;
 
-  /**
-   * The election timeouts between the attempts of a leader that can still serve, because each
-   * attempt delays proposals.
-   */
+  /// The election timeouts between the attempts of a leader that can still serve, because each
+  /// attempt delays proposals.
   private static final int DRAIN_RETRY_TIMEOUTS = 4;
 
   private final CoreState state;
@@ -46,7 +38,7 @@ final class LeadershipTransferDriver {
   private final LeaderLease lease;
   private final LeadershipTransfer currentTransfer;
 
-  /** Voters that were already sent TimeoutNow in this transfer. A retry prefers the others. */
+  /// Voters that were already sent TimeoutNow in this transfer. A retry prefers the others.
   private final Set<Peer> triedSuccessors = new LinkedHashSet<>();
 
   private long retryTimeoutNowAt;
@@ -56,13 +48,11 @@ final class LeadershipTransferDriver {
   private int drainAttempts;
   private long nextGiveWayAt = Long.MIN_VALUE;
 
-  /** If this leader's term ends before this time, the replica gets a penalty. */
+  /// If this leader's term ends before this time, the replica gets a penalty.
   private long declinesIfReplacedBefore = Long.MIN_VALUE;
 
-  /**
-   * Whether this leader is failing or closing, so that the current transfer may fall back on a
-   * voter that declines leadership.
-   */
+  /// Whether this leader is failing or closing, so that the current transfer may fall back on a
+  /// voter that declines leadership.
   private boolean isUrgent;
 
   LeadershipTransferDriver(
@@ -110,7 +100,7 @@ final class LeadershipTransferDriver {
     return checkElectable(to);
   }
 
-  /** Returns why the target (any voter, if null) cannot be elected now, or null if it can. */
+  /// Returns why the target (any voter, if null) cannot be elected now, or null if it can.
   private @Nullable Refused checkElectable(@Nullable NodeId to) {
     String who = to == null ? "every other voter" : "'" + to + "'";
     List<FollowerProgress> reachable =
@@ -126,12 +116,12 @@ final class LeadershipTransferDriver {
     return null;
   }
 
-  /** Only a failing or closing leader starts a transfer with neither a caller nor a target. */
+  /// Only a failing or closing leader starts a transfer with neither a caller nor a target.
   private static boolean isUrgent(long ticket, @Nullable NodeId to) {
     return ticket == LeadershipTransfer.NO_TICKET && to == null;
   }
 
-  /** Returns a refusal if the target (each possible successor, if null) declines leadership. */
+  /// Returns a refusal if the target (each possible successor, if null) declines leadership.
   private @Nullable Refused checkWilling(@Nullable NodeId to) {
     if (voters(to).stream()
         .anyMatch(peer -> !peer.declinesLeadership() && serving.mayTakeOver(peer.peer()))) {
@@ -149,10 +139,8 @@ final class LeadershipTransferDriver {
     return new Refused(reason, message, state.self());
   }
 
-  /**
-   * Returns the voters other than this node, in membership order. In a joint configuration, only
-   * the new voter set counts. If {@code onlyId} is not null, only voters with that ID are returned.
-   */
+  /// Returns the voters other than this node, in membership order. In a joint configuration, only
+  /// the new voter set counts. If `onlyId` is not null, only voters with that ID are returned.
   private List<FollowerProgress> voters(@Nullable NodeId onlyId) {
     List<FollowerProgress> voters = new ArrayList<>();
     for (Member member : state.members.effective().members()) {
@@ -182,12 +170,10 @@ final class LeadershipTransferDriver {
     advance();
   }
 
-  /**
-   * Starts a leadership transfer if this replica is outvoted, if the local disk or state machine is
-   * failing and another voter can do better, if the host is drained, or if a voter has a higher
-   * priority. Called once per heartbeat interval. During a membership change, {@code mayYield} is
-   * false, which rules out the last two reasons.
-   */
+  /// Starts a leadership transfer if this replica is outvoted, if the local disk or state machine
+  /// is failing and another voter can do better, if the host is drained, or if a voter has a higher
+  /// priority. Called once per heartbeat interval. During a membership change, `mayYield` is false,
+  /// which rules out the last two reasons.
   void maybeStartTransfer(boolean mayYield) {
     Peer preferred = preferredLeader();
     if (state.isOutvoted() && validate(null) == null) {
@@ -217,11 +203,9 @@ final class LeadershipTransferDriver {
     }
   }
 
-  /**
-   * Gives way because a reachable member waits for a snapshot that this leader failed to write.
-   * Each voter gets one try, because this one then declines for a while. The member repeats its
-   * request, so an attempt that is impossible now is made after the next failure.
-   */
+  /// Gives way because a reachable member waits for a snapshot that this leader failed to write.
+  /// Each voter gets one try, because this one then declines for a while. The member repeats its
+  /// request, so an attempt that is impossible now is made after the next failure.
   void onPeerSnapshotFailed() {
     boolean isAwaited =
         replicator.bySlot().stream()
@@ -235,22 +219,20 @@ final class LeadershipTransferDriver {
     }
   }
 
-  /**
-   * Makes this replica decline leadership if the transfer that is about to start ends its term. An
-   * attempt that fails costs no penalty. The period is longer than a transfer, because a successor
-   * may still campaign after the transfer has timed out.
-   */
+  /// Makes this replica decline leadership if the transfer that is about to start ends its term. An
+  /// attempt that fails costs no penalty. The period is longer than a transfer, because a successor
+  /// may still campaign after the transfer has timed out.
   private void declineIfReplaced() {
     declinesIfReplacedBefore =
         state.now() + DRAIN_RETRY_TIMEOUTS * state.config.electionTimeoutNanos();
   }
 
-  /** Returns whether a recent transfer for a failure makes the end of this term cost a penalty. */
+  /// Returns whether a recent transfer for a failure makes the end of this term cost a penalty.
   boolean isGivingWayAfterFailure() {
     return state.now() < declinesIfReplacedBefore;
   }
 
-  /** A voter that declines leadership is no better than this leader. */
+  /// A voter that declines leadership is no better than this leader.
   private boolean mayGiveWay() {
     return state.now() >= nextGiveWayAt
         && hasWillingSuccessor()
@@ -263,11 +245,9 @@ final class LeadershipTransferDriver {
     begin(LeadershipTransfer.NO_TICKET, null, why);
   }
 
-  /**
-   * Transfers to an able and willing voter of the highest priority. The replica's random
-   * incarnation breaks ties, which spreads a host's groups over the other hosts. A retry takes the
-   * next voter.
-   */
+  /// Transfers to an able and willing voter of the highest priority. The replica's random
+  /// incarnation breaks ties, which spreads a host's groups over the other hosts. A retry takes the
+  /// next voter.
   private void maybeTransferForDrain() {
     List<FollowerProgress> best = voters(null);
     best.removeIf(peer -> peer.declinesLeadership() || !serving.isAble(peer.peer()));
@@ -282,11 +262,9 @@ final class LeadershipTransferDriver {
     begin(LeadershipTransfer.NO_TICKET, successor.id(), "the host is drained");
   }
 
-  /**
-   * Returns the highest-priority voter that outranks this node and has been able to serve for
-   * {@code PROBATION_TIMEOUTS} election timeouts, or null. The wait keeps leadership from moving
-   * repeatedly to a node that keeps crashing (protocol.md rule 29).
-   */
+  /// Returns the highest-priority voter that outranks this node and has been able to serve for
+  /// `PROBATION_TIMEOUTS` election timeouts, or null. The wait keeps leadership from moving
+  /// repeatedly to a node that keeps crashing (protocol.md rule 29).
   private @Nullable Peer preferredLeader() {
     Peer preferred = null;
     int highest = priority(state.selfPeer());
@@ -303,21 +281,19 @@ final class LeadershipTransferDriver {
     return state.now() >= nextPriorityTransferAt ? preferred : null;
   }
 
-  /** Returns whether a successor could commit the first entry of its term, which reads wait for. */
+  /// Returns whether a successor could commit the first entry of its term, which reads wait for.
   private boolean canCommit() {
     return Quorum.isReached(state.members.effective(), serving::storesEntries)
         && (state.disk.hasSpace() || serving.othersMightServe());
   }
 
-  /**
-   * Returns whether some voter applies entries promptly. Equally slow replicas finish their batches
-   * at different times, so each looks caught up now and then. A voter that has lagged must
-   * therefore keep up for twice as long as it lagged.
-   *
-   * <p>A leader without a backlog of entries, such as one that is busy with queries, cannot tell
-   * whether another voter would do better. Each voter then gets one try: a leader that steps down
-   * declines leadership for a while, and the last one that is willing stays.
-   */
+  /// Returns whether some voter applies entries promptly. Equally slow replicas finish their
+  /// batches at different times, so each looks caught up now and then. A voter that has lagged must
+  /// therefore keep up for twice as long as it lagged.
+  ///
+  /// A leader without a backlog of entries, such as one that is busy with queries, cannot tell
+  /// whether another voter would do better. Each voter then gets one try: a leader that steps down
+  /// declines leadership for a while, and the last one that is willing stays.
   private boolean hasFasterVoter() {
     long timeout = state.config.electionTimeoutNanos();
     for (FollowerProgress peer : voters(null)) {
@@ -333,7 +309,7 @@ final class LeadershipTransferDriver {
 
   // ---- performing a transfer
 
-  /** Takes the next possible step of the current transfer, if there is one. */
+  /// Takes the next possible step of the current transfer, if there is one.
   void advance() {
     if (!currentTransfer.isInProgress()) {
       return;
@@ -354,7 +330,7 @@ final class LeadershipTransferDriver {
     }
   }
 
-  /** Returns the eligible successors that have the entire log, best first. */
+  /// Returns the eligible successors that have the entire log, best first.
   private List<FollowerProgress> readySuccessors() {
     List<FollowerProgress> ready = voters(currentTransfer.target());
     ready.removeIf(peer -> peer.matchIndex() < state.log.lastIndex() || !isEligible(peer.peer()));
@@ -365,11 +341,9 @@ final class LeadershipTransferDriver {
     return ready;
   }
 
-  /**
-   * Returns whether a voter may succeed this leader. A voter with an apply backlog may do so only
-   * if the alternative is no better: this leader if the transfer names its target, and otherwise
-   * the other voters. A voter that declines leadership is the last resort of an urgent transfer.
-   */
+  /// Returns whether a voter may succeed this leader. A voter with an apply backlog may do so only
+  /// if the alternative is no better: this leader if the transfer names its target, and otherwise
+  /// the other voters. A voter that declines leadership is the last resort of an urgent transfer.
   private boolean isEligible(Peer voter) {
     if (serving.declinesLeadership(voter) && (!isUrgent || hasWillingSuccessor())) {
       return false;
@@ -392,9 +366,8 @@ final class LeadershipTransferDriver {
             peer -> serving.isAble(peer) || serving.problem(peer) == ServingProblem.CATCHING_UP);
   }
 
-  /**
-   * Returns the best successor for a leader that cannot wait for one, or null if there is no voter.
-   */
+  /// Returns the best successor for a leader that cannot wait for one, or null if there is no
+  /// voter.
   @Nullable Peer immediateSuccessor() {
     return voters(null).stream()
         .max(
@@ -407,10 +380,8 @@ final class LeadershipTransferDriver {
         .orElse(null);
   }
 
-  /**
-   * Sends TimeoutNow and schedules a retry, in case the message is lost or the successor crashes.
-   * Retries are spaced out because two simultaneous candidates would split the vote.
-   */
+  /// Sends TimeoutNow and schedules a retry, in case the message is lost or the successor crashes.
+  /// Retries are spaced out because two simultaneous candidates would split the vote.
   private void sendTimeoutNow(Peer successor) {
     triedSuccessors.add(successor);
     CoreConfig config = state.config;

@@ -7,10 +7,8 @@ import io.bowline.raft.protocol.TermRun;
 import io.bowline.raft.protocol.internal.TermRuns;
 import java.util.List;
 
-/**
- * The core's view of the log, without payloads: its first and last index, each entry's term, and
- * the timestamps of the entries that may still be truncated.
- */
+/// The core's view of the log, without payloads: its first and last index, each entry's term, and
+/// the timestamps of the entries that may still be truncated.
 final class LogMetadata {
   private TermRuns terms;
   private EntryTimestamps times = new EntryTimestamps();
@@ -25,7 +23,7 @@ final class LogMetadata {
     times.append(lastIndex(), lastTime, lastIndex());
   }
 
-  /** Returns the run-length encoded terms, which are used to compare logs. */
+  /// Returns the run-length encoded terms, which are used to compare logs.
   TermRuns terms() {
     return terms;
   }
@@ -38,7 +36,7 @@ final class LogMetadata {
     return terms.last();
   }
 
-  /** Returns the term of an entry, or 0 if the index is outside the log. */
+  /// Returns the term of an entry, or 0 if the index is outside the log.
   long termAt(long index) {
     return terms.termAt(index);
   }
@@ -47,17 +45,17 @@ final class LogMetadata {
     return new EntryId(index, termAt(index));
   }
 
-  /** Returns the leader-assigned timestamp of the last entry. */
+  /// Returns the leader-assigned timestamp of the last entry.
   long lastTime() {
     return lastTime;
   }
 
-  /** Returns the leader-assigned timestamp of an entry, or 0 if it is no longer known. */
+  /// Returns the leader-assigned timestamp of an entry, or 0 if it is no longer known.
   long timeAt(long index) {
     return index == lastIndex() ? lastTime : times.timeAt(index);
   }
 
-  /** Appends {@code count} entries with the same term and time. */
+  /// Appends `count` entries with the same term and time.
   void append(long term, long count, long time, long committed) {
     Invariant.TIME_ALONG_LOG.require(time >= lastTime, time, lastTime);
     long first = lastIndex() + 1;
@@ -72,7 +70,7 @@ final class LogMetadata {
     terms.append(term, last);
   }
 
-  /** Appends the batch's entries from {@code first}, which must be the next index of the log. */
+  /// Appends the batch's entries from `first`, which must be the next index of the log.
   void append(EntryBatch entries, List<TermRun> termRuns, long first, long committed) {
     long time = entries.timeAt(first);
     Invariant.TIME_ALONG_LOG.require(time >= lastTime, time, lastTime);
@@ -86,7 +84,7 @@ final class LogMetadata {
     lastTime = entries.lastTime();
   }
 
-  /** Discards all entries and restarts the log after a snapshot's last entry. */
+  /// Discards all entries and restarts the log after a snapshot's last entry.
   void resetAfter(EntryId last, long time) {
     terms = new TermRuns(last);
     times = new EntryTimestamps();
@@ -94,7 +92,7 @@ final class LogMetadata {
     lastTime = time;
   }
 
-  /** Discards the entries at or above {@code first}. */
+  /// Discards the entries at or above `first`.
   void truncate(long first) {
     times.truncate(first);
     terms.truncate(first);

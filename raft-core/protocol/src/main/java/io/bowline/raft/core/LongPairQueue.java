@@ -2,7 +2,7 @@ package io.bowline.raft.core;
 
 import java.util.Arrays;
 
-/** A FIFO queue of pairs of longs, stored in a ring buffer to avoid an allocation per pair. */
+/// A FIFO queue of pairs of longs, stored in a ring buffer to avoid an allocation per pair.
 final class LongPairQueue {
   private long[] pairs = new long[16];
   private int head;
@@ -25,17 +25,17 @@ final class LongPairQueue {
     pairs[at + 1] = second;
   }
 
-  /** Returns the first value of the oldest pair. The queue must not be empty. */
+  /// Returns the first value of the oldest pair. The queue must not be empty.
   long first() {
     return pairs[offsetOf(0)];
   }
 
-  /** Returns the second value of the oldest pair. The queue must not be empty. */
+  /// Returns the second value of the oldest pair. The queue must not be empty.
   long second() {
     return pairs[offsetOf(0) + 1];
   }
 
-  /** Removes the oldest pair. The queue must not be empty. */
+  /// Removes the oldest pair. The queue must not be empty.
   void remove() {
     head = offsetOf(1) / 2;
     size--;
@@ -46,7 +46,7 @@ final class LongPairQueue {
     size = 0;
   }
 
-  /** Caps each pair's second value at {@code limit}. Those values must be in ascending order. */
+  /// Caps each pair's second value at `limit`. Those values must be in ascending order.
   void capSecond(long limit) {
     for (int i = size - 1; i >= 0 && pairs[offsetOf(i) + 1] > limit; i--) {
       pairs[offsetOf(i) + 1] = limit;

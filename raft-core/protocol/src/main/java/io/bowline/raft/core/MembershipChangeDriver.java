@@ -16,20 +16,18 @@ import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs membership changes on the leader (§6). Changes run one at a time, and only after the leader
- * has committed an entry of its own term. A joint configuration is always completed, even if an
- * earlier leader started it.
- *
- * <p>{@link ReconfigurationPlanner} computes the entries; this class decides when to append them.
- */
+/// Runs membership changes on the leader (§6). Changes run one at a time, and only after the leader
+/// has committed an entry of its own term. A joint configuration is always completed, even if an
+/// earlier leader started it.
+///
+/// [ReconfigurationPlanner] computes the entries; this class decides when to append them.
 final class MembershipChangeDriver {
   private final CoreState state;
   private final Replicator replicator;
   private final ServingMonitor serving;
   private final long termStartIndex;
 
-  /** The change for which callers are waiting, or null. */
+  /// The change for which callers are waiting, or null.
   private @Nullable PendingMembershipChange pendingChange;
 
   MembershipChangeDriver(
@@ -42,11 +40,9 @@ final class MembershipChangeDriver {
 
   // ---- requests
 
-  /**
-   * Accepts a membership change unless a different one is pending. {@code round} is the number of
-   * the latest heartbeat; replies to a later one prove that this node was still the leader after
-   * the request arrived.
-   */
+  /// Accepts a membership change unless a different one is pending. `round` is the number of the
+  /// latest heartbeat; replies to a later one prove that this node was still the leader after the
+  /// request arrived.
   void request(Input.ChangeMembers change, long round) {
     PendingMembershipChange running = pendingChange;
     if (running == null) {
@@ -58,10 +54,8 @@ final class MembershipChangeDriver {
     }
   }
 
-  /**
-   * Cancels the pending membership change. It is too late for that once the joint configuration or
-   * the target membership is in the log.
-   */
+  /// Cancels the pending membership change. It is too late for that once the joint configuration or
+  /// the target membership is in the log.
   void cancel() {
     PendingMembershipChange pending = pendingChange;
     if (pending != null && !isDecided(pending)) {
@@ -69,7 +63,7 @@ final class MembershipChangeDriver {
     }
   }
 
-  /** Reports progress or a timeout to each waiting caller. Called once per heartbeat interval. */
+  /// Reports progress or a timeout to each waiting caller. Called once per heartbeat interval.
   void checkDeadlines() {
     PendingMembershipChange pending = pendingChange;
     if (pending == null) {
@@ -84,10 +78,8 @@ final class MembershipChangeDriver {
     }
   }
 
-  /**
-   * Answers the callers when the leader steps down. A change already in the log has an unknown
-   * outcome.
-   */
+  /// Answers the callers when the leader steps down. A change already in the log has an unknown
+  /// outcome.
   void end() {
     PendingMembershipChange pending = pendingChange;
     if (pending != null) {
@@ -114,10 +106,8 @@ final class MembershipChangeDriver {
             + " as the membership index that the change is based on");
   }
 
-  /**
-   * Returns the refusal to give the caller. If the change has already added its new nodes as
-   * learners, the message also warns that they remain in the group.
-   */
+  /// Returns the refusal to give the caller. If the change has already added its new nodes as
+  /// learners, the message also warns that they remain in the group.
   private Refused refusal(PendingMembershipChange pending, Refused why) {
     return pending.isInLog()
         ? new Refused(
@@ -127,10 +117,8 @@ final class MembershipChangeDriver {
         : why;
   }
 
-  /**
-   * Returns whether the change can no longer be abandoned, because its joint configuration or
-   * target membership is already in the log.
-   */
+  /// Returns whether the change can no longer be abandoned, because its joint configuration or
+  /// target membership is already in the log.
   private boolean isDecided(PendingMembershipChange pending) {
     return pending.isInLog()
         && (state.members.isJoint() || state.members.effective().origin().done());
@@ -138,28 +126,26 @@ final class MembershipChangeDriver {
 
   // ---- steps
 
-  /** Returns whether no change is requested or in progress. */
+  /// Returns whether no change is requested or in progress.
   boolean isIdle() {
     return pendingChange == null && !waitsForCommit();
   }
 
-  /** Returns whether a commit could allow the next step of a change. */
+  /// Returns whether a commit could allow the next step of a change.
   boolean waitsForCommit() {
     return !state.members.isEffectiveCommitted()
         || state.members.isJoint()
         || !hasCommittedInTerm();
   }
 
-  /**
-   * Returns whether this leader has committed an entry of its own term, which must precede any
-   * change. Otherwise its change could compete with an uncommitted one from an earlier leader, and
-   * disjoint majorities could commit both (raft-dev, "bug in single-server membership changes").
-   */
+  /// Returns whether this leader has committed an entry of its own term, which must precede any
+  /// change. Otherwise its change could compete with an uncommitted one from an earlier leader, and
+  /// disjoint majorities could commit both (raft-dev, "bug in single-server membership changes").
   private boolean hasCommittedInTerm() {
     return state.commitIndex() >= termStartIndex;
   }
 
-  /** Takes the next possible step of a change, and returns whether it appended an entry. */
+  /// Takes the next possible step of a change, and returns whether it appended an entry.
   boolean advance(long time) {
     if (!hasCommittedInTerm()) {
       return false;
@@ -191,9 +177,8 @@ final class MembershipChangeDriver {
         + (changing.isEmpty() ? "" : " " + changing);
   }
 
-  /**
-   * Advances a change from a committed, non-joint membership. Returns whether it appended an entry.
-   */
+  /// Advances a change from a committed, non-joint membership. Returns whether it appended an
+  /// entry.
   private boolean step(PendingMembershipChange pending, long time) {
     long index = state.members.effectiveIndex();
     Membership current = state.members.effective();
@@ -237,11 +222,9 @@ final class MembershipChangeDriver {
     }
   }
 
-  /**
-   * Returns the replica that is connected under a node ID, or null. Also returns null for a member
-   * that has stopped responding, because the node may since have restarted with a different data
-   * directory.
-   */
+  /// Returns the replica that is connected under a node ID, or null. Also returns null for a member
+  /// that has stopped responding, because the node may since have restarted with a different data
+  /// directory.
   private @Nullable ReplicaInfo connectedReplica(NodeId id) {
     ReplicaInfo replica = state.connections.connectedReplica(id);
     if (replica == null) {
@@ -251,10 +234,8 @@ final class MembershipChangeDriver {
     return state.members.isMember(peer) && !replicator.isAlive(peer) ? null : replica;
   }
 
-  /**
-   * Returns whether the change is valid and all new nodes are connected. If not, the change is
-   * refused or left waiting.
-   */
+  /// Returns whether the change is valid and all new nodes are connected. If not, the change is
+  /// refused or left waiting.
   private boolean mayBegin(
       PendingMembershipChange pending, ReconfigurationPlanner next, boolean isResuming) {
     Refused refused = next.refused();
@@ -287,11 +268,9 @@ final class MembershipChangeDriver {
     return passesTentativeCheck(pending, next.tentativeRefusal());
   }
 
-  /**
-   * Returns true if no unresponsive member blocks the change, that is, if {@code tentativeRefusal}
-   * is null. Otherwise the change waits, because the member may be about to reply, and is refused
-   * after an election timeout.
-   */
+  /// Returns true if no unresponsive member blocks the change, that is, if `tentativeRefusal` is
+  /// null. Otherwise the change waits, because the member may be about to reply, and is refused
+  /// after an election timeout.
   private boolean passesTentativeCheck(
       PendingMembershipChange pending, @Nullable Refused tentativeRefusal) {
     if (tentativeRefusal != null
@@ -301,10 +280,8 @@ final class MembershipChangeDriver {
     return tentativeRefusal == null;
   }
 
-  /**
-   * Returns whether the group would stay available: the promoted learners must have caught up, and
-   * a majority of the new voters must be working (thesis §4.2.1).
-   */
+  /// Returns whether the group would stay available: the promoted learners must have caught up, and
+  /// a majority of the new voters must be working (thesis §4.2.1).
   private boolean keepsGroupAvailable(
       PendingMembershipChange pending, ReconfigurationPlanner next) {
     Refused diverged = checkOutvoted(next);
@@ -351,10 +328,8 @@ final class MembershipChangeDriver {
     return lagging.isEmpty() && passesTentativeCheck(pending, checkNewQuorum(next));
   }
 
-  /**
-   * Returns a refusal if the change promotes an outvoted learner, or leaves no majority of voters
-   * that serve clients (protocol.md rule 45).
-   */
+  /// Returns a refusal if the change promotes an outvoted learner, or leaves no majority of voters
+  /// that serve clients (protocol.md rule 45).
   private @Nullable Refused checkOutvoted(ReconfigurationPlanner next) {
     List<Peer> outvoted = next.voters().stream().filter(this::isOutvoted).toList();
     if (next.isOneStep()
@@ -377,11 +352,9 @@ final class MembershipChangeDriver {
         : state.isOutvoted(follower);
   }
 
-  /**
-   * Returns a refusal unless a majority of the new voters stores entries and one of them can lead
-   * (thesis §4.2.2). A membership takes effect when it is appended, so one that cannot commit
-   * cannot be taken back either.
-   */
+  /// Returns a refusal unless a majority of the new voters stores entries and one of them can lead
+  /// (thesis §4.2.2). A membership takes effect when it is appended, so one that cannot commit
+  /// cannot be taken back either.
   private @Nullable Refused checkNewQuorum(ReconfigurationPlanner next) {
     List<Peer> voters = next.voters();
     boolean lacksLeader =
@@ -416,9 +389,7 @@ final class MembershipChangeDriver {
     replicator.membersChanged();
   }
 
-  /**
-   * Returns whether a membership in which this leader does not vote has committed (thesis §4.2.2).
-   */
+  /// Returns whether a membership in which this leader does not vote has committed (thesis §4.2.2).
   boolean leaderMustStepDown() {
     return !state.members.selfIsVoter()
         && state.members.isEffectiveCommitted()

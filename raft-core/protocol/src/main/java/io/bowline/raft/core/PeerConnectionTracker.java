@@ -10,12 +10,11 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tracks which peers are connected and which replica (data directory) each node ID belongs to. Also
- * remembers the last time that the core closed a peer's streams, to avoid doing so repeatedly.
- */
+/// Tracks which peers are connected and which replica (data directory) each node ID belongs to.
+/// Also remembers the last time that the core closed a peer's streams, to avoid doing so
+/// repeatedly.
 final class PeerConnectionTracker {
-  /** When each peer connected, or was last identified again after a loss. */
+  /// When each peer connected, or was last identified again after a loss.
   private final Map<Peer, Long> connectedAt = new LinkedHashMap<>();
 
   private final Map<NodeId, ReplicaInfo> replicas = new LinkedHashMap<>();
@@ -35,19 +34,19 @@ final class PeerConnectionTracker {
     }
   }
 
-  /** Returns the replica that completed a handshake under this node ID, or null. */
+  /// Returns the replica that completed a handshake under this node ID, or null.
   @Nullable ReplicaInfo connectedReplica(NodeId id) {
     return replicas.get(id);
   }
 
-  /** Returns whether the connection has closed, or now leads to another incarnation. */
+  /// Returns whether the connection has closed, or now leads to another incarnation.
   boolean isLost(Peer peer) {
     ReplicaInfo current = replicas.get(peer.id());
     return lost.contains(peer.id())
         || (current != null && !current.incarnation().equals(peer.incarnation()));
   }
 
-  /** Discards the connection state of former members. */
+  /// Discards the connection state of former members.
   void keepOnly(Predicate<Peer> members, Membership effective) {
     lost.removeIf(id -> effective.members().stream().noneMatch(member -> member.id().equals(id)));
     connectedAt.keySet().removeIf(members.negate());
@@ -61,17 +60,15 @@ final class PeerConnectionTracker {
     return isConnectedSince(peer, Long.MAX_VALUE);
   }
 
-  /** Returns whether the peer has been connected, without a loss, since the given time. */
+  /// Returns whether the peer has been connected, without a loss, since the given time.
   boolean isConnectedSince(Peer peer, long time) {
     Long since = connectedAt.get(peer);
     return since != null && since <= time && !isLost(peer);
   }
 
-  /**
-   * Marks a peer as disconnected, and returns whether the caller should close its streams. Returns
-   * false if that was just done, within {@code pause} nanoseconds, as happens when several bad
-   * messages from the peer are queued.
-   */
+  /// Marks a peer as disconnected, and returns whether the caller should close its streams. Returns
+  /// false if that was just done, within `pause` nanoseconds, as happens when several bad messages
+  /// from the peer are queued.
   boolean reset(Peer peer, long now, long pause) {
     connectedAt.remove(peer);
     boolean again = peer.equals(lastResetPeer) && now - resetAt < pause;

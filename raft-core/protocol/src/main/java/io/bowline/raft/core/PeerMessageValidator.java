@@ -6,18 +6,14 @@ import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.protocol.Message;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Validates peer messages before they can change the term. It rejects a message that would violate
- * an invariant or exhaust the range of terms, so that a faulty peer cannot halt this replica. A
- * rejected message is neither stored nor acknowledged, and the sender's streams close with a
- * warning (protocol.md rule 16, durability.md rule P4).
- */
+/// Validates peer messages before they can change the term. It rejects a message that would violate
+/// an invariant or exhaust the range of terms, so that a faulty peer cannot halt this replica. A
+/// rejected message is neither stored nor acknowledged, and the sender's streams close with a
+/// warning (protocol.md rule 16, durability.md rule P4).
 final class PeerMessageValidator {
-  /**
-   * A message is rejected if its term exceeds the local term by more than this, so that one corrupt
-   * message cannot use up the range of terms. No real group holds this many elections while a
-   * member is down.
-   */
+  /// A message is rejected if its term exceeds the local term by more than this, so that one
+  /// corrupt message cannot use up the range of terms. No real group holds this many elections
+  /// while a member is down.
   static final long MAX_TERM_STEP = 1L << 32;
 
   private final CoreState state;
@@ -26,7 +22,7 @@ final class PeerMessageValidator {
     this.state = state;
   }
 
-  /** Returns whether the message is invalid, and closes the sender's streams if so. */
+  /// Returns whether the message is invalid, and closes the sender's streams if so.
   boolean rejectIfInvalid(Message message, Peer sender) {
     String problem = findProblem(message, sender);
     if (problem == null) {
@@ -58,10 +54,8 @@ final class PeerMessageValidator {
         : null;
   }
 
-  /**
-   * Checks that a snapshot's last entry does not contradict a locally committed one (durability.md
-   * rule P4).
-   */
+  /// Checks that a snapshot's last entry does not contradict a locally committed one (durability.md
+  /// rule P4).
   private @Nullable String snapshotProblem(Message.SnapshotChunk chunk, Peer sender) {
     EntryId last = chunk.last();
     long term = last.index() <= state.commitIndex() ? state.log.termAt(last.index()) : 0;
@@ -129,7 +123,7 @@ final class PeerMessageValidator {
         : null;
   }
 
-  /** Returns whether only a leader sends this type of message. */
+  /// Returns whether only a leader sends this type of message.
   static boolean isLeaderMessage(Message message) {
     return message instanceof Message.AppendEntries
         || message instanceof Message.Heartbeat

@@ -12,13 +12,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * A requested membership change while the leader works on it: its callers, their deadlines, and its
- * progress. A change takes up to three entries: new learners, the joint configuration, and the
- * final configuration.
- */
+/// A requested membership change while the leader works on it: its callers, their deadlines, and
+/// its progress. A change takes up to three entries: new learners, the joint configuration, and the
+/// final configuration.
 final class PendingMembershipChange {
-  /** Limits how many retries of the same request can wait at once. */
+  /// Limits how many retries of the same request can wait at once.
   private static final int MAX_CALLERS = 16;
 
   private record Caller(long ticket, long deadlineNanos) {}
@@ -29,21 +27,19 @@ final class PendingMembershipChange {
   private final long beganAt;
   private final List<Caller> callers = new ArrayList<>();
 
-  /** Bytes already sent to each learner when this change started waiting for it. */
+  /// Bytes already sent to each learner when this change started waiting for it.
   private final Map<Peer, Long> sentBefore = new LinkedHashMap<>();
 
   private final List<ProspectiveMember> prospectiveMembers = new ArrayList<>();
 
-  /**
-   * The number of the latest heartbeat when the most recent caller arrived. Only replies to a later
-   * heartbeat prove that this node was still the leader after that call.
-   */
+  /// The number of the latest heartbeat when the most recent caller arrived. Only replies to a
+  /// later heartbeat prove that this node was still the leader after that call.
   private long round;
 
   private boolean hasAppended;
   private List<CatchUp> progress = List.of();
 
-  /** Why the change is currently blocked. A caller that times out receives this refusal. */
+  /// Why the change is currently blocked. A caller that times out receives this refusal.
   private Refused blockedBy =
       new Refused(Reason.NOT_READY, "the leader has just been elected: retry shortly");
 
@@ -58,11 +54,9 @@ final class PendingMembershipChange {
     add(request, round);
   }
 
-  /**
-   * Returns the FNV-1a hash of the changes' text form. Membership entries store it so that a leader
-   * can recognise a retried request. If a later release computed it differently, a retry across the
-   * upgrade would be reported as a conflict.
-   */
+  /// Returns the FNV-1a hash of the changes' text form. Membership entries store it so that a
+  /// leader can recognise a retried request. If a later release computed it differently, a retry
+  /// across the upgrade would be reported as a conflict.
   private static long hash(List<MemberChange> changes) {
     String text = changes.toString();
     long hash = 0xcbf29ce484222325L;
@@ -78,10 +72,8 @@ final class PendingMembershipChange {
 
   // ---- callers
 
-  /**
-   * Adds a caller that repeats this request. Returns false if the request differs or too many are
-   * waiting.
-   */
+  /// Adds a caller that repeats this request. Returns false if the request differs or too many are
+  /// waiting.
   boolean tryAddCaller(Input.ChangeMembers retry, long newestRound) {
     boolean isSame =
         retry.changes().equals(request.changes())
@@ -102,9 +94,8 @@ final class PendingMembershipChange {
     round = newestRound;
   }
 
-  /**
-   * Answers callers that have timed out and sends progress to the rest. Returns whether any remain.
-   */
+  /// Answers callers that have timed out and sends progress to the rest. Returns whether any
+  /// remain.
   boolean updateCallers(MembershipOutcome timeoutOutcome) {
     for (Caller caller : List.copyOf(callers)) {
       if (state.now() >= caller.deadlineNanos()) {
@@ -126,20 +117,15 @@ final class PendingMembershipChange {
 
   // ---- the change's log entries (protocol.md rule 23)
 
-  /**
-   * Returns whether the newest membership in the log was appended for this change, by this leader
-   * or an earlier one.
-   */
+  /// Returns whether the newest membership in the log was appended for this change, by this leader
+  /// or an earlier one.
   boolean isInLog() {
     return isStepOf(request.readIndex());
   }
 
-  /**
-   * Returns whether the newest membership in the log was appended for this request. {@code
-   * readIndex} is the index of the membership that the caller last saw. If the caller had already
-   * seen an identical change finish, this is a new request rather than a retry, and the result is
-   * false.
-   */
+  /// Returns whether the newest membership in the log was appended for this request. `readIndex` is
+  /// the index of the membership that the caller last saw. If the caller had already seen an
+  /// identical change finish, this is a new request rather than a retry, and the result is false.
   private boolean isStepOf(long readIndex) {
     Origin origin = origin();
     long index = state.members.effectiveIndex();
@@ -152,30 +138,24 @@ final class PendingMembershipChange {
     return state.members.effective().origin();
   }
 
-  /**
-   * Returns the tag that marks the next membership entry as a step of this change, so that a
-   * retried request can recognise it.
-   */
+  /// Returns the tag that marks the next membership entry as a step of this change, so that a
+  /// retried request can recognise it.
   Origin nextStep(boolean isLast) {
     hasAppended = true;
     progress = List.of();
     return new Origin(isInLog() ? origin().readIndex() : request.readIndex(), hash, isLast);
   }
 
-  /**
-   * Returns whether leadership was confirmed after the request arrived, by an entry or a heartbeat
-   * round. A deposed leader could otherwise report success from a stale membership (thesis §6.4).
-   */
+  /// Returns whether leadership was confirmed after the request arrived, by an entry or a heartbeat
+  /// round. A deposed leader could otherwise report success from a stale membership (thesis §6.4).
   boolean isConfirmed(long quorumRound) {
     return hasAppended || quorumRound > round;
   }
 
   // ---- waiting
 
-  /**
-   * Records why the change is blocked, and returns for how many nanoseconds that reason has
-   * applied.
-   */
+  /// Records why the change is blocked, and returns for how many nanoseconds that reason has
+  /// applied.
   long markBlocked(Refused why) {
     if (why.reason() != blockedBy.reason()) {
       blockedSince = state.now();
@@ -188,7 +168,7 @@ final class PendingMembershipChange {
     return blockedBy;
   }
 
-  /** Asks the runtime to connect to these nodes until the change ends. */
+  /// Asks the runtime to connect to these nodes until the change ends.
   void connectTo(List<ProspectiveMember> nodes) {
     List<ProspectiveMember> more =
         nodes.stream().filter(node -> !prospectiveMembers.contains(node)).toList();
@@ -198,7 +178,7 @@ final class PendingMembershipChange {
     }
   }
 
-  /** Records and returns the progress of the learners for which the change is waiting. */
+  /// Records and returns the progress of the learners for which the change is waiting.
   List<CatchUp> trackCatchUp(List<FollowerProgress> learners) {
     progress = learners.stream().map(this::catchUp).toList();
     return progress;

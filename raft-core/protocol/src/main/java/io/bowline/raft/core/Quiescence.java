@@ -9,41 +9,31 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 
-/**
- * Decides when an idle group stops its heartbeats and election timers (protocol.md rule 36). The
- * leader offers to quiesce once all reachable members have applied the entire log, and stops its
- * own timer after they all accept.
- *
- * <p>Quiescence affects only timers, never safety: to Raft, a node that quiesces by mistake is
- * merely slow.
- */
+/// Decides when an idle group stops its heartbeats and election timers (protocol.md rule 36). The
+/// leader offers to quiesce once all reachable members have applied the entire log, and stops its
+/// own timer after they all accept.
+///
+/// Quiescence affects only timers, never safety: to Raft, a node that quiesces by mistake is merely
+/// slow.
 final class Quiescence {
   private final CoreState state;
   private final Replicator replicator;
   private final ServingMonitor serving;
 
-  /**
-   * The followers that have not yet accepted the leader's offer to stop heartbeats while the group
-   * is idle.
-   */
+  /// The followers that have not yet accepted the leader's offer to stop heartbeats while the group
+  /// is idle.
   private final Set<Peer> awaitingReply = new LinkedHashSet<>();
 
-  /**
-   * The heartbeat number that identifies the leader's current offer to stop heartbeats, or 0 if
-   * there is no offer.
-   */
+  /// The heartbeat number that identifies the leader's current offer to stop heartbeats, or 0 if
+  /// there is no offer.
   private long round;
 
-  /**
-   * The heartbeat number of the leader's previous offer to stop heartbeats. It makes no new offer
-   * until the followers have acknowledged a later heartbeat.
-   */
+  /// The heartbeat number of the leader's previous offer to stop heartbeats. It makes no new offer
+  /// until the followers have acknowledged a later heartbeat.
   private long lastOfferRound;
 
-  /**
-   * The earliest time at which the leader may offer its followers to stop heartbeats. Client
-   * requests and offers that were not accepted postpone this time; elections do not.
-   */
+  /// The earliest time at which the leader may offer its followers to stop heartbeats. Client
+  /// requests and offers that were not accepted postpone this time; elections do not.
   private long notBefore = Long.MIN_VALUE;
 
   Quiescence(CoreState state, Replicator replicator, ServingMonitor serving) {
@@ -52,10 +42,8 @@ final class Quiescence {
     this.serving = serving;
   }
 
-  /**
-   * Returns whether an input wakes the group. All do, except timers, progress reports and the
-   * replies that an idle leader receives anyway.
-   */
+  /// Returns whether an input wakes the group. All do, except timers, progress reports and the
+  /// replies that an idle leader receives anyway.
   static boolean isEndedBy(Input input) {
     if (input instanceof Input.Receive in) {
       return !(in.message() instanceof Message.HeartbeatReply
@@ -67,7 +55,7 @@ final class Quiescence {
         || input instanceof Input.Compacted);
   }
 
-  /** Returns whether an input comes from a client, which suggests that more will follow. */
+  /// Returns whether an input comes from a client, which suggests that more will follow.
   static boolean isClientRequest(Input input) {
     return input instanceof Input.Propose
         || input instanceof Input.Read
@@ -76,10 +64,8 @@ final class Quiescence {
         || (input instanceof Input.Receive in && in.message() instanceof Message.ReadIndex);
   }
 
-  /**
-   * Accepts the leader's offer to stop heartbeats and election timers, if this follower is healthy
-   * and has the entire log. Returns whether it accepted.
-   */
+  /// Accepts the leader's offer to stop heartbeats and election timers, if this follower is healthy
+  /// and has the entire log. Returns whether it accepted.
   static boolean tryAcceptOffer(CoreState state, Message.Quiesce offer, Peer leader) {
     boolean accepts =
         state.config.mayQuiesce()
@@ -94,10 +80,7 @@ final class Quiescence {
     return accepts;
   }
 
-  /**
-   * Returns whether this replica is healthy and its log ends at {@code last}, committed and
-   * durable.
-   */
+  /// Returns whether this replica is healthy and its log ends at `last`, committed and durable.
   private static boolean isHealthyAndCommittedTo(CoreState state, long last) {
     return state.log.lastIndex() == last
         && state.commitIndex() == last
@@ -112,13 +95,11 @@ final class Quiescence {
     return round != 0 && awaitingReply.isEmpty();
   }
 
-  /**
-   * Offers to quiesce instead of sending a heartbeat, if the group is idle and all reachable
-   * members are up to date. Abandons an earlier offer that is still open.
-   *
-   * @param latestRound the latest heartbeat round
-   * @return whether an offer was made
-   */
+  /// Offers to quiesce instead of sending a heartbeat, if the group is idle and all reachable
+  /// members are up to date. Abandons an earlier offer that is still open.
+  ///
+  /// @param latestRound the latest heartbeat round
+  /// @return whether an offer was made
   boolean tryOffer(long latestRound, boolean isIdle) {
     long last = state.log.lastIndex();
     if (round != 0) {
@@ -154,19 +135,15 @@ final class Quiescence {
     return true;
   }
 
-  /**
-   * Returns whether a follower is reachable. The group may stop its heartbeats without the consent
-   * of an unreachable follower, because they resume when that follower reconnects.
-   */
+  /// Returns whether a follower is reachable. The group may stop its heartbeats without the consent
+  /// of an unreachable follower, because they resume when that follower reconnects.
   private boolean isReachable(FollowerProgress peer) {
     return replicator.isAlive(peer.peer()) || state.connections.isConnected(peer.peer());
   }
 
-  /**
-   * Returns whether heartbeats to a follower may stop. It must be healthy and up to date, and must
-   * not be due to receive the leadership because of a drain or a higher priority (protocol.md rule
-   * 29).
-   */
+  /// Returns whether heartbeats to a follower may stop. It must be healthy and up to date, and must
+  /// not be due to receive the leadership because of a drain or a higher priority (protocol.md rule
+  /// 29).
   private boolean isReadyToQuiesce(FollowerProgress peer) {
     Membership members = state.members.effective();
     Member other = members.member(peer.peer());
@@ -189,12 +166,10 @@ final class Quiescence {
     }
   }
 
-  /**
-   * Records that a follower answered the heartbeat that its host exchanges with this one on behalf
-   * of all idle groups. This keeps the leader from stepping down for lack of a quorum, but does not
-   * confirm reads or extend a lease. The host counts from the time of the offer, which is a contact
-   * only if the follower has accepted it.
-   */
+  /// Records that a follower answered the heartbeat that its host exchanges with this one on behalf
+  /// of all idle groups. This keeps the leader from stepping down for lack of a quorum, but does
+  /// not confirm reads or extend a lease. The host counts from the time of the offer, which is a
+  /// contact only if the follower has accepted it.
   void onCoalescedHeartbeat(Input.CoalescedHeartbeat heard) {
     for (FollowerProgress peer : replicator.bySlot()) {
       if (round != 0
@@ -206,10 +181,8 @@ final class Quiescence {
     }
   }
 
-  /**
-   * Ends the idle state in which heartbeats are stopped, or withdraws the leader's pending offer to
-   * enter it. Returns false if the group was active and no offer was pending.
-   */
+  /// Ends the idle state in which heartbeats are stopped, or withdraws the leader's pending offer
+  /// to enter it. Returns false if the group was active and no offer was pending.
   boolean end(boolean postponeNextOffer) {
     boolean wasOffered = round != 0;
     if (wasOffered) {
@@ -221,11 +194,9 @@ final class Quiescence {
     return wasOffered;
   }
 
-  /**
-   * Returns when to send the next heartbeat. If quiescence is enabled, the time is aligned to a
-   * multiple of the heartbeat interval, so that a host can send the heartbeats of many groups in
-   * one message.
-   */
+  /// Returns when to send the next heartbeat. If quiescence is enabled, the time is aligned to a
+  /// multiple of the heartbeat interval, so that a host can send the heartbeats of many groups in
+  /// one message.
   long nextHeartbeatAt() {
     long interval = state.config.heartbeatNanos();
     return state.now()

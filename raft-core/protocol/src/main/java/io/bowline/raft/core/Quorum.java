@@ -6,13 +6,11 @@ import io.bowline.raft.model.Peer;
 import java.util.List;
 import java.util.function.Predicate;
 
-/**
- * Quorum arithmetic. A quorum is a majority of the voters or, in a joint configuration, a majority
- * of both the old and the new voters (§5.2, §6). Arrays are indexed by position in {@link
- * Membership#members}; the values of learners are ignored.
- */
+/// Quorum arithmetic. A quorum is a majority of the voters or, in a joint configuration, a majority
+/// of both the old and the new voters (§5.2, §6). Arrays are indexed by position in
+/// [Membership#members]; the values of learners are ignored.
 final class Quorum {
-  /** The state of an election. */
+  /// The state of an election.
   enum Verdict {
     PENDING,
     WON,
@@ -25,10 +23,8 @@ final class Quorum {
 
   private Quorum() {}
 
-  /**
-   * Returns the highest value that a quorum has reached. Used for match indexes (§5.3), heartbeat
-   * rounds, contact times and lease expiries.
-   */
+  /// Returns the highest value that a quorum has reached. Used for match indexes (§5.3), heartbeat
+  /// rounds, contact times and lease expiries.
   static long quorumValue(Membership membership, long[] values) {
     return quorumValue(membership.members(), values);
   }
@@ -38,10 +34,8 @@ final class Quorum {
     return isJoint(members) ? Math.min(incoming, majorityValue(members, true, values)) : incoming;
   }
 
-  /**
-   * Returns the highest value reached by a majority of one voter set, or {@code Long.MAX_VALUE} if
-   * the set is empty.
-   */
+  /// Returns the highest value reached by a majority of one voter set, or `Long.MAX_VALUE` if the
+  /// set is empty.
   private static long majorityValue(List<Member> members, boolean outgoing, long[] values) {
     int majority = majority(members, outgoing);
     long best = Long.MIN_VALUE;
@@ -61,7 +55,7 @@ final class Quorum {
     return majority == 0 ? Long.MAX_VALUE : best;
   }
 
-  /** Returns whether the members that satisfy the predicate form a quorum. */
+  /// Returns whether the members that satisfy the predicate form a quorum.
   static boolean isReached(Membership membership, Predicate<Peer> counts) {
     List<Member> members = membership.members();
     byte[] votes = new byte[members.size()];
@@ -72,10 +66,8 @@ final class Quorum {
     return vote(members, votes) == Verdict.WON;
   }
 
-  /**
-   * Tallies votes. A joint election is won with both majorities, and lost once either is
-   * impossible.
-   */
+  /// Tallies votes. A joint election is won with both majorities, and lost once either is
+  /// impossible.
   static Verdict vote(Membership membership, byte[] votes) {
     return vote(membership.members(), votes);
   }
@@ -94,7 +86,7 @@ final class Quorum {
     return incoming == Verdict.LOST || outgoing == Verdict.LOST ? Verdict.LOST : Verdict.PENDING;
   }
 
-  /** Tallies the votes of one voter set. An empty set counts as won. */
+  /// Tallies the votes of one voter set. An empty set counts as won.
   private static Verdict majorityVote(List<Member> members, boolean outgoing, byte[] votes) {
     int yes = 0;
     int undecided = 0;

@@ -7,31 +7,25 @@ import io.bowline.raft.protocol.Message;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Obtains a read index from the leader for reads that this replica serves itself (protocol.md rule
- * 33). One ReadIndex request covers all reads that were waiting when it was sent. Reads survive a
- * leader change, and fail after one election timeout.
- *
- * <p>Requests are numbered so that a late or duplicate reply cannot serve a newer read. Its index
- * could precede a write that was acknowledged before that read arrived.
- */
+/// Obtains a read index from the leader for reads that this replica serves itself (protocol.md rule
+/// 33). One ReadIndex request covers all reads that were waiting when it was sent. Reads survive a
+/// leader change, and fail after one election timeout.
+///
+/// Requests are numbered so that a late or duplicate reply cannot serve a newer read. Its index
+/// could precede a write that was acknowledged before that read arrived.
 final class ReadIndexRequests {
 
-  /**
-   * A batch of reads that waits for a read index from the leader. Only the reply to request {@code
-   * minRequestId} or a later one may be used, because earlier requests were sent before these reads
-   * arrived.
-   */
+  /// A batch of reads that waits for a read index from the leader. Only the reply to request
+  /// `minRequestId` or a later one may be used, because earlier requests were sent before these
+  /// reads arrived.
   private record Waiting(long ticket, int count, long minRequestId, long since) {}
 
   private final CoreState state;
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
   private int count;
 
-  /**
-   * ID of the latest request. It starts at a random value so that IDs from before a restart do not
-   * recur.
-   */
+  /// ID of the latest request. It starts at a random value so that IDs from before a restart do not
+  /// recur.
   private long lastRequestId = -1;
 
   private long lastRequestTerm;
@@ -55,7 +49,7 @@ final class ReadIndexRequests {
     waiting.add(new Waiting(read.ticket(), read.count(), lastRequestId + 1, state.now()));
   }
 
-  /** Handles a reply from the current term's leader. */
+  /// Handles a reply from the current term's leader.
   void onReply(Message.ReadIndexReply reply) {
     if (reply.question() > lastRequestId) {
       return; // ignore a reply to a request from before this node restarted
@@ -74,11 +68,9 @@ final class ReadIndexRequests {
     return first;
   }
 
-  /**
-   * Moves the waiting reads forward after each input to the core. If this node is now the leader,
-   * it takes them over. Otherwise expired reads fail, and a ReadIndex request goes to the leader if
-   * one is needed.
-   */
+  /// Moves the waiting reads forward after each input to the core. If this node is now the leader,
+  /// it takes them over. Otherwise expired reads fail, and a ReadIndex request goes to the leader
+  /// if one is needed.
   void advance(Role role) {
     while (!waiting.isEmpty() && role instanceof Leader leader && leader.canServeReads()) {
       Waiting first = remove();
@@ -98,7 +90,7 @@ final class ReadIndexRequests {
     }
   }
 
-  /** Returns when to send the next request. Some read must be waiting. */
+  /// Returns when to send the next request. Some read must be waiting.
   private long nextRequestAt() {
     boolean hasNewReads = waiting.getLast().minRequestId() > lastRequestId;
     long unanswered = lastRequestId - waiting.element().minRequestId() + 1;

@@ -14,26 +14,22 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Sends the leader's entries, snapshots and heartbeats to its followers, handles their replies, and
- * computes how far a quorum has progressed. {@link FollowerProgress} holds the state of each
- * follower.
- *
- * <p>This class handles only index ranges, so a slow follower retains no entries in memory. The
- * runtime reads them from the log if necessary.
- */
+/// Sends the leader's entries, snapshots and heartbeats to its followers, handles their replies,
+/// and computes how far a quorum has progressed. [FollowerProgress] holds the state of each
+/// follower.
+///
+/// This class handles only index ranges, so a slow follower retains no entries in memory. The
+/// runtime reads them from the log if necessary.
 final class Replicator {
-  /**
-   * The number of heartbeat intervals after which unacknowledged data is first suspected to be
-   * lost, if the follower still answers heartbeats.
-   */
+  /// The number of heartbeat intervals after which unacknowledged data is first suspected to be
+  /// lost, if the follower still answers heartbeats.
   private static final int RETRANSMIT_AFTER_HEARTBEATS = 3;
 
   private static final int SILENCE_IN_ELECTION_TIMEOUTS = 3;
 
   private final CoreState state;
 
-  /** Followers by position in the effective membership. The leader's own slot is null. */
+  /// Followers by position in the effective membership. The leader's own slot is null.
   private @Nullable FollowerProgress[] slots = new FollowerProgress[0];
 
   private long[] values = new long[0];
@@ -45,10 +41,8 @@ final class Replicator {
     membersChanged();
   }
 
-  /**
-   * Rebuilds the array of followers for a new effective membership, keeping the progress of
-   * remaining members.
-   */
+  /// Rebuilds the array of followers for a new effective membership, keeping the progress of
+  /// remaining members.
   void membersChanged() {
     List<Member> members = state.members.effective().members();
     int streamId = state.replicationIds.next();
@@ -72,7 +66,7 @@ final class Replicator {
     values = new long[next.length];
   }
 
-  /** Returns a replica's progress, or null if it is not a follower in the effective membership. */
+  /// Returns a replica's progress, or null if it is not a follower in the effective membership.
   @Nullable FollowerProgress peer(Peer replica) {
     for (FollowerProgress peer : slots) {
       if (peer != null && peer.peer().equals(replica)) {
@@ -82,20 +76,16 @@ final class Replicator {
     return null;
   }
 
-  /**
-   * Returns the followers by position in the effective membership. The leader's own slot is null.
-   */
+  /// Returns the followers by position in the effective membership. The leader's own slot is null.
   List<@Nullable FollowerProgress> bySlot() {
     return Arrays.asList(slots);
   }
 
   // ---- sending
 
-  /**
-   * Resets connections on which heartbeats go unanswered, because they may be half-open. Each
-   * connection is reset only once, so a peer that is down causes no repeated resets (protocol.md
-   * rule 17).
-   */
+  /// Resets connections on which heartbeats go unanswered, because they may be half-open. Each
+  /// connection is reset only once, so a peer that is down causes no repeated resets (protocol.md
+  /// rule 17).
   void resetSilentConnections() {
     long timeout = SILENCE_IN_ELECTION_TIMEOUTS * state.config.electionTimeoutNanos();
     for (FollowerProgress peer : slots) {
@@ -112,14 +102,12 @@ final class Replicator {
     }
   }
 
-  /**
-   * Sends a heartbeat to every follower (thesis §6.2, §6.4). The commit index is capped at the
-   * follower's match index, so that it cannot commit a divergent entry.
-   *
-   * <p>A read lease is requested only from followers that have stored the latest membership. That
-   * entry holds the maximum lease duration, which tells a restarted follower how long to withhold
-   * its vote.
-   */
+  /// Sends a heartbeat to every follower (thesis §6.2, §6.4). The commit index is capped at the
+  /// follower's match index, so that it cannot commit a divergent entry.
+  ///
+  /// A read lease is requested only from followers that have stored the latest membership. That
+  /// entry holds the maximum lease duration, which tells a restarted follower how long to withhold
+  /// its vote.
   void sendHeartbeats(long round, long leaseNanos) {
     for (FollowerProgress peer : slots) {
       if (peer != null) {
@@ -133,7 +121,7 @@ final class Replicator {
     }
   }
 
-  /** Reports entries that take about an election timeout to send (protocol.md rule 35). */
+  /// Reports entries that take about an election timeout to send (protocol.md rule 35).
   void reportSlowEntries() {
     // Such an entry delays the heartbeats, so check-quorum can end the leadership one heartbeat
     // interval before a whole timeout has passed.
@@ -148,7 +136,7 @@ final class Replicator {
     }
   }
 
-  /** Returns when the next batch is due that only pacing holds back, or {@link Role#NEVER}. */
+  /// Returns when the next batch is due that only pacing holds back, or [Role#NEVER].
   long wakeAtNanos() {
     long earliest = Role.NEVER;
     for (FollowerProgress peer : slots) {
@@ -181,16 +169,14 @@ final class Replicator {
     }
   }
 
-  /** Returns the index up to which the follower can only get a snapshot. */
+  /// Returns the index up to which the follower can only get a snapshot.
   private long lastUnsendableIndex(FollowerProgress peer) {
     return Math.max(state.log.terms().before().index(), peer.minSnapshotIndex());
   }
 
-  /**
-   * Sends the next snapshot chunk (§7). The snapshot must reach the follower's minimum snapshot
-   * index, and cover all entries that the leader has compacted. If the follower has lost its state
-   * machine's data, it must also cover all entries that the follower has compacted.
-   */
+  /// Sends the next snapshot chunk (§7). The snapshot must reach the follower's minimum snapshot
+  /// index, and cover all entries that the leader has compacted. If the follower has lost its state
+  /// machine's data, it must also cover all entries that the follower has compacted.
   private void sendSnapshotChunk(FollowerProgress peer) {
     if (state.isOutvoted()) {
       return; // the snapshot would spread the disputed state, and so outvote the other side
@@ -288,12 +274,10 @@ final class Replicator {
             state.config);
   }
 
-  /**
-   * Schedules a snapshot for a follower that has lost its state, even if its log matches
-   * (durability.md rule P6). A follower that also declines leadership is merely damaged and still
-   * serves. It waits for its turn, so that only one replica at a time stops for a restore
-   * (durability.md rule P8). A transfer that gets nowhere holds no turn.
-   */
+  /// Schedules a snapshot for a follower that has lost its state, even if its log matches
+  /// (durability.md rule P6). A follower that also declines leadership is merely damaged and still
+  /// serves. It waits for its turn, so that only one replica at a time stops for a restore
+  /// (durability.md rule P8). A transfer that gets nowhere holds no turn.
   void onStateLost(FollowerProgress peer, Message.StateLostReply reply) {
     if (peer.declinesLeadership() && !peer.snapshot().isRequestedByFollower(state.now())) {
       for (FollowerProgress other : slots) {
@@ -345,7 +329,7 @@ final class Replicator {
     return member != null && !member.role().votes();
   }
 
-  /** Drops the minimum snapshot index of each learner whose snapshot cannot be provided. */
+  /// Drops the minimum snapshot index of each learner whose snapshot cannot be provided.
   void onPeerSnapshotFailed() {
     for (FollowerProgress peer : slots) {
       if (peer != null && !peer.snapshot().isServed()) {
@@ -354,7 +338,7 @@ final class Replicator {
     }
   }
 
-  /** Probes the learner again, so that a failing snapshot blocks no repair that the log allows. */
+  /// Probes the learner again, so that a failing snapshot blocks no repair that the log allows.
   private void dropMinSnapshotIndexIfOptional(FollowerProgress peer) {
     if (peer.state() == FollowerProgress.State.SNAPSHOT
         && peer.minSnapshotIndex() > 0
@@ -365,11 +349,9 @@ final class Replicator {
     }
   }
 
-  /**
-   * Chooses the index to try next after a follower has rejected AppendEntries. The rejection lists
-   * the follower's index ranges for each term, newest first, which usually reveals in one round
-   * trip where the logs diverge (§5.3, protocol.md rule 8).
-   */
+  /// Chooses the index to try next after a follower has rejected AppendEntries. The rejection lists
+  /// the follower's index ranges for each term, newest first, which usually reveals in one round
+  /// trip where the logs diverge (§5.3, protocol.md rule 8).
   private void probeBelow(FollowerProgress peer, List<TermRun> runs) {
     long common = state.log.terms().lastCommon(runs);
     if (common > 0 || runs.isEmpty()) {
@@ -383,9 +365,7 @@ final class Replicator {
         below > 0 ? FollowerProgress.State.PROBE_WITHOUT_ENTRIES : FollowerProgress.State.PROBE);
   }
 
-  /**
-   * Resumes pending or stalled sends after a heartbeat reply has shown that the follower is alive.
-   */
+  /// Resumes pending or stalled sends after a heartbeat reply has shown that the follower is alive.
   void onFollowerAlive(FollowerProgress peer) {
     long timeout = RETRANSMIT_AFTER_HEARTBEATS * state.config.heartbeatNanos();
     if (peer.isStalled(state.now(), timeout)) {
@@ -398,11 +378,9 @@ final class Replicator {
     sendTo(peer);
   }
 
-  /**
-   * Sends an empty AppendEntries message when earlier batches have gone unacknowledged for too
-   * long. The follower rejects it if those batches were lost. Resending them right away would
-   * further delay a follower that is merely slow (protocol.md rule 7).
-   */
+  /// Sends an empty AppendEntries message when earlier batches have gone unacknowledged for too
+  /// long. The follower rejects it if those batches were lost. Resending them right away would
+  /// further delay a follower that is merely slow (protocol.md rule 7).
   private void onWindowStalled(FollowerProgress peer) {
     long last = peer.nextIndex() - 1;
     if ((peer.state() == FollowerProgress.State.REPLICATE || peer.awaitsLargeBatch())
@@ -416,7 +394,7 @@ final class Replicator {
 
   // ---- queries for membership changes and transfers
 
-  /** Returns whether the replica is this node or has replied within the last election timeout. */
+  /// Returns whether the replica is this node or has replied within the last election timeout.
   boolean isAlive(Peer replica) {
     FollowerProgress peer = peer(replica);
     return peer == null
@@ -430,10 +408,8 @@ final class Replicator {
     return quorumValue(FollowerProgress::matchIndex, state.disk.durableIndex(), 0);
   }
 
-  /**
-   * Returns whether the quorum's match index will rise once the large batches arrive that may still
-   * be in transit (protocol.md rule 35).
-   */
+  /// Returns whether the quorum's match index will rise once the large batches arrive that may
+  /// still be in transit (protocol.md rule 35).
   boolean quorumMayBeReceiving() {
     ProgressValue expected =
         peer -> peer.mayBeReceiving(state.now(), state.config) ? Long.MAX_VALUE : peer.matchIndex();
@@ -444,11 +420,8 @@ final class Replicator {
     return quorumValue(FollowerProgress::round, Long.MAX_VALUE, 0);
   }
 
-  /**
-   * Returns the send time of the latest heartbeat round that a quorum has acknowledged. The result
-   * is {@code Long.MAX_VALUE} for a sole voter, and {@code Long.MIN_VALUE} if no quorum can be
-   * counted.
-   */
+  /// Returns the send time of the latest heartbeat round that a quorum has acknowledged. The result
+  /// is `Long.MAX_VALUE` for a sole voter, and `Long.MIN_VALUE` if no quorum can be counted.
   long quorumContact() {
     return quorumValue(FollowerProgress::lastContact, Long.MAX_VALUE, Long.MIN_VALUE);
   }

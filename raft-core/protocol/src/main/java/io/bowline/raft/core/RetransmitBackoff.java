@@ -1,13 +1,11 @@
 package io.bowline.raft.core;
 
-/**
- * Exponential backoff for retransmissions. It limits the traffic to a follower that answers
- * heartbeats but accepts no data, for example because its disk is full or stalled.
- */
+/// Exponential backoff for retransmissions. It limits the traffic to a follower that answers
+/// heartbeats but accepts no data, for example because its disk is full or stalled.
 final class RetransmitBackoff {
   private static final int MAX_DOUBLINGS = 3;
 
-  /** The number of consecutive timeouts. */
+  /// The number of consecutive timeouts.
   private int timeouts;
 
   boolean hasExpired(long waited, long baseTimeout) {
@@ -18,7 +16,7 @@ final class RetransmitBackoff {
     timeouts++;
   }
 
-  /** Resets the backoff after the follower accepts data or reconnects. */
+  /// Resets the backoff after the follower accepts data or reconnects.
   void reset() {
     timeouts = 0;
   }

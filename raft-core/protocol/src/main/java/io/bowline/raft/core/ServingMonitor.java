@@ -4,28 +4,26 @@ import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Peer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Decides on the leader whether each replica, including the leader itself, is <em>able to
- * serve</em>: it is reachable, has disk space, and has stored and applied the entries that were
- * committed an election timeout ago (protocol.md rule 18).
- *
- * <p>Lag is the age of the oldest committed entry that a replica lacks. It therefore means the same
- * at any write rate, and the replicas of an idle or quiescent group have none.
- *
- * <p>The verdict guides transfers, membership changes and status reports. It never affects how
- * votes, commits, reads or leases are counted.
- */
+/// Decides on the leader whether each replica, including the leader itself, is *able to serve*: it
+/// is reachable, has disk space, and has stored and applied the entries that were committed an
+/// election timeout ago (protocol.md rule 18).
+///
+/// Lag is the age of the oldest committed entry that a replica lacks. It therefore means the same
+/// at any write rate, and the replicas of an idle or quiescent group have none.
+///
+/// The verdict guides transfers, membership changes and status reports. It never affects how votes,
+/// commits, reads or leases are counted.
 final class ServingMonitor {
-  /** A leader steps down after its pending work has waited for this many election timeouts. */
+  /// A leader steps down after its pending work has waited for this many election timeouts.
   static final int GIVE_WAY_TIMEOUTS = 5;
 
-  /** A leader reports that it cannot commit after this many election timeouts. */
+  /// A leader reports that it cannot commit after this many election timeouts.
   private static final int REPORT_STALL_TIMEOUTS = 3;
 
-  /** A silent voter that can complete a handshake does so again within this many timeouts. */
+  /// A silent voter that can complete a handshake does so again within this many timeouts.
   private static final int DISCONNECTED_TIMEOUTS = 6;
 
-  /** A follower that was slow to store is no better than a slow leader for this many timeouts. */
+  /// A follower that was slow to store is no better than a slow leader for this many timeouts.
   private static final int SLOW_SPELL_TIMEOUTS = 20;
 
   private static final long NOT_LAGGING = Long.MAX_VALUE;
@@ -38,18 +36,18 @@ final class ServingMonitor {
   private final CounterHistory appends;
   private final CounterHistory commits;
 
-  /** The highest index on a quorum at the last sample, or -1 if no entry was uncommitted. */
+  /// The highest index on a quorum at the last sample, or -1 if no entry was uncommitted.
   private long stalledIndex = -1;
 
   private long stalledSince;
 
-  /** Since when this leader has lagged with only brief breaks, or {@link #NOT_LAGGING}. */
+  /// Since when this leader has lagged with only brief breaks, or [#NOT_LAGGING].
   private long laggingSince = NOT_LAGGING;
 
-  /** Until when a break in the lag counts as brief. Only a backlog of entries extends it. */
+  /// Until when a break in the lag counts as brief. Only a backlog of entries extends it.
   private long briefUntil = Long.MIN_VALUE;
 
-  /** The no-op that tests the followers' disks in this shortage of space, or {@link #NO_PROBE}. */
+  /// The no-op that tests the followers' disks in this shortage of space, or [#NO_PROBE].
   private long spaceProbeIndex = NO_PROBE;
 
   private long spaceProbeAt;
@@ -63,7 +61,7 @@ final class ServingMonitor {
     this.commits = new CounterHistory(timeoutNanos / 8);
   }
 
-  /** Records the group's progress. Called once per heartbeat interval, so writes cost nothing. */
+  /// Records the group's progress. Called once per heartbeat interval, so writes cost nothing.
   void sample() {
     appends.record(state.log.lastIndex(), state.now());
     commits.record(state.commitIndex(), state.now());
@@ -95,7 +93,7 @@ final class ServingMonitor {
 
   // ---- the definition
 
-  /** Returns why a replica is not able to serve, or null if it is. */
+  /// Returns why a replica is not able to serve, or null if it is.
   @Nullable ServingProblem problem(Peer replica) {
     if (replica.equals(state.selfPeer())) {
       return ownProblem();
@@ -144,7 +142,7 @@ final class ServingMonitor {
     return state.isStateMachineOverloaded() || hasApplyBacklog();
   }
 
-  /** Returns whether this leader lags by the measure that also applies to its followers. */
+  /// Returns whether this leader lags by the measure that also applies to its followers.
   boolean hasApplyBacklog() {
     return lagsInApplying(state.applied());
   }
@@ -158,7 +156,7 @@ final class ServingMonitor {
     return commits.nanosAbove(index, state.now());
   }
 
-  /** Returns a sentence on the replica's ability to serve, for refusal messages. */
+  /// Returns a sentence on the replica's ability to serve, for refusal messages.
   String describe(Peer replica) {
     ServingProblem problem = problem(replica);
     return "'"
@@ -167,7 +165,7 @@ final class ServingMonitor {
         + (problem == null ? "is able to serve" : problem.description());
   }
 
-  /** Returns why a follower should not be chosen to lead, for status reports and the balancer. */
+  /// Returns why a follower should not be chosen to lead, for status reports and the balancer.
   @Nullable ServingProblem reportedProblem(Peer follower) {
     ServingProblem problem = problem(follower);
     return problem == null && declinesLeadership(follower)
@@ -175,7 +173,7 @@ final class ServingMonitor {
         : problem;
   }
 
-  /** See {@link LeadershipWillingness}. Declining does not affect whether a follower is able. */
+  /// See [LeadershipWillingness]. Declining does not affect whether a follower is able.
   boolean declinesLeadership(Peer follower) {
     FollowerProgress peer = replicator.peer(follower);
     return peer != null && peer.declinesLeadership();
@@ -205,7 +203,7 @@ final class ServingMonitor {
     return isCommitStalledFor(REPORT_STALL_TIMEOUTS);
   }
 
-  /** Returns whether replication has stood still for so long that the leader should step down. */
+  /// Returns whether replication has stood still for so long that the leader should step down.
   boolean cannotReplicate() {
     return isCommitStalledFor(GIVE_WAY_TIMEOUTS);
   }
@@ -217,18 +215,16 @@ final class ServingMonitor {
         && !replicator.quorumMayBeReceiving();
   }
 
-  /**
-   * Returns whether the other voters store entries clearly sooner than this leader, and its calls
-   * wait for that. They do not wait for an entry that it has applied before storing it
-   * (durability.md rule O5). The commit index passes the leader's durable index only if a quorum
-   * without the leader has the entry. That quorum must still keep up, or a successor would wait for
-   * this disk too.
-   *
-   * <p>The long queues of equally overloaded disks can differ by seconds. The lag must therefore
-   * also be more than twice the time that the quorum took, or leadership would rotate. It would
-   * also rotate if the disks take turns at being slow, so a follower that was slow recently does
-   * not count.
-   */
+  /// Returns whether the other voters store entries clearly sooner than this leader, and its calls
+  /// wait for that. They do not wait for an entry that it has applied before storing it
+  /// (durability.md rule O5). The commit index passes the leader's durable index only if a quorum
+  /// without the leader has the entry. That quorum must still keep up, or a successor would wait
+  /// for this disk too.
+  ///
+  /// The long queues of equally overloaded disks can differ by seconds. The lag must therefore also
+  /// be more than twice the time that the quorum took, or leadership would rotate. It would also
+  /// rotate if the disks take turns at being slow, so a follower that was slow recently does not
+  /// count.
   boolean hasSlowerDiskThanQuorum() {
     long served = Math.max(state.disk.durableIndex(), state.applied());
     long sinceCommit = lagNanos(served);
@@ -245,20 +241,16 @@ final class ServingMonitor {
         && !peer.serving().wasSlowToStoreSince(state.now() - SLOW_SPELL_TIMEOUTS * timeoutNanos);
   }
 
-  /**
-   * Returns whether the leader's state machine has lagged for so long that the leader should step
-   * down. The duration counts and not the size of the backlog, which admission control limits.
-   */
+  /// Returns whether the leader's state machine has lagged for so long that the leader should step
+  /// down. The duration counts and not the size of the backlog, which admission control limits.
   boolean cannotApply() {
     return isOwnStateMachineLagging()
         && laggingSince <= state.now() - GIVE_WAY_TIMEOUTS * timeoutNanos;
   }
 
-  /**
-   * Returns whether the other voters might elect a leader and commit without this node. If not,
-   * stepping down would only end the reads that this leader still serves. An unreachable voter gets
-   * the benefit of the doubt, because the fault may be in this node's own network.
-   */
+  /// Returns whether the other voters might elect a leader and commit without this node. If not,
+  /// stepping down would only end the reads that this leader still serves. An unreachable voter
+  /// gets the benefit of the doubt, because the fault may be in this node's own network.
   boolean othersMightServe() {
     // A voter that receives the probe either stores it or reports a full disk. If it does neither,
     // this leader cannot deliver entries, and the voter's last report counts.
@@ -274,10 +266,8 @@ final class ServingMonitor {
             voter -> !voter.equals(state.selfPeer()) && mightStoreEntries(voter, requiredIndex));
   }
 
-  /**
-   * Appends a no-op shortly before a full leader would step down, because a follower notices a full
-   * disk only when it writes. Followers can store the entry even if this leader cannot.
-   */
+  /// Appends a no-op shortly before a full leader would step down, because a follower notices a
+  /// full disk only when it writes. Followers can store the entry even if this leader cannot.
   void maybeProbeForSpace(long replicatedTime) {
     if (spaceProbeIndex == NO_PROBE
         && !state.disk.hasSpace()
@@ -303,12 +293,10 @@ final class ServingMonitor {
     return problem != ServingProblem.DISK_FULL && problem != ServingProblem.DISK_STALLED;
   }
 
-  /**
-   * A voter proves that it has space by reporting so after it has stored {@code requiredIndex} and
-   * applied the committed entries, which may fill its database. If this leader cannot send it
-   * entries, its last report counts. A voter that connects but has never replied may be unable to
-   * store the term. If it does not even connect, this leader's own disk may block the handshake.
-   */
+  /// A voter proves that it has space by reporting so after it has stored `requiredIndex` and
+  /// applied the committed entries, which may fill its database. If this leader cannot send it
+  /// entries, its last report counts. A voter that connects but has never replied may be unable to
+  /// store the term. If it does not even connect, this leader's own disk may block the handshake.
   private boolean mayBeFull(Peer voter, long requiredIndex) {
     FollowerProgress peer = replicator.peer(voter);
     if (peer == null || peer.isDiskFull()) {
@@ -336,10 +324,8 @@ final class ServingMonitor {
     return false;
   }
 
-  /**
-   * Returns whether every reachable quorum includes a voter that needs a snapshot. Commits would
-   * then wait as long under any other leader.
-   */
+  /// Returns whether every reachable quorum includes a voter that needs a snapshot. Commits would
+  /// then wait as long under any other leader.
   boolean commitAwaitsSnapshot() {
     return !Quorum.isReached(
         state.members.effective(),

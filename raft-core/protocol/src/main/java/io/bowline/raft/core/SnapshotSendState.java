@@ -3,22 +3,18 @@ package io.bowline.raft.core;
 import io.bowline.raft.protocol.SnapshotId;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The progress of a snapshot transfer to one follower (protocol.md rule 22). Log replication may
- * continue in parallel. The follower keeps received chunks, so the transfer resumes after a
- * reconnection.
- *
- * <ol>
- *   <li>The leader sends one chunk. The reply gives the next offset and the follower's window.
- *   <li>The leader pipelines chunks up to that window and its own {@link SendWindow}. If a custom
- *       transport omits the window, the leader sends one chunk at a time.
- *   <li>If the acknowledged offset stands still, the leader sends an empty chunk as a probe. The
- *       follower answers in order, so a reply without progress shows that chunks were lost, and the
- *       leader returns to step 1. A follower that is merely slow receives no duplicates.
- * </ol>
- */
+/// The progress of a snapshot transfer to one follower (protocol.md rule 22). Log replication may
+/// continue in parallel. The follower keeps received chunks, so the transfer resumes after a
+/// reconnection.
+///
+/// 1. The leader sends one chunk. The reply gives the next offset and the follower's window.
+/// 2. The leader pipelines chunks up to that window and its own [SendWindow]. If a custom transport
+///    omits the window, the leader sends one chunk at a time.
+/// 3. If the acknowledged offset stands still, the leader sends an empty chunk as a probe. The
+///    follower answers in order, so a reply without progress shows that chunks were lost, and the
+///    leader returns to step 1. A follower that is merely slow receives no duplicates.
 final class SnapshotSendState {
-  /** The state of the probe for chunks that have gone unacknowledged for too long. */
+  /// The state of the probe for chunks that have gone unacknowledged for too long.
   private enum Probe {
     NONE,
     DUE,
@@ -30,69 +26,66 @@ final class SnapshotSendState {
 
   private @Nullable SnapshotId id;
 
-  /** The bytes of snapshot {@link #id} that the follower has stored. */
+  /// The bytes of snapshot [#id] that the follower has stored.
   private long offset;
 
-  /** Where the next chunk starts. The bytes from {@link #offset} up to here are in flight. */
+  /// Where the next chunk starts. The bytes from [#offset] up to here are in flight.
   private long nextOffset;
 
-  /** The size of snapshot {@link #lastSentId}. */
+  /// The size of snapshot [#lastSentId].
   private long size;
 
-  /** The unacknowledged bytes that the follower accepts. While 0, chunks go one at a time. */
+  /// The unacknowledged bytes that the follower accepts. While 0, chunks go one at a time.
   private long followerWindow;
 
   private Probe probe = Probe.NONE;
 
-  /** Total bytes that the follower has acknowledged, across all snapshots. */
+  /// Total bytes that the follower has acknowledged, across all snapshots.
   private long storedBytes;
 
-  /** The snapshot to which the last sent chunk belongs. */
+  /// The snapshot to which the last sent chunk belongs.
   private @Nullable SnapshotId lastSentId;
 
-  /** Whether the runtime is still reading the requested chunk. */
+  /// Whether the runtime is still reading the requested chunk.
   private boolean sendRequested;
 
-  /** The offset of the chunk that was last requested from the runtime. */
+  /// The offset of the chunk that was last requested from the runtime.
   private long requestedOffset;
 
   private boolean awaitingReply;
 
-  /** When the retransmission timer last restarted. */
+  /// When the retransmission timer last restarted.
   private long waitingSince;
 
-  /** When the follower last acknowledged bytes, or the bytes in flight were given up. */
+  /// When the follower last acknowledged bytes, or the bytes in flight were given up.
   private long settledAt = Long.MIN_VALUE;
 
   private final RetransmitBackoff backoff = new RetransmitBackoff();
 
-  /**
-   * Whether the last send failed. No more chunks are read until the follower replies or reconnects.
-   */
+  /// Whether the last send failed. No more chunks are read until the follower replies or
+  /// reconnects.
   private boolean isUnreachable;
 
   private long retryAt = Long.MIN_VALUE;
 
-  /** Whether the latest request for a chunk was served, which shows that a snapshot exists. */
+  /// Whether the latest request for a chunk was served, which shows that a snapshot exists.
   private boolean isServed;
 
-  /** How often the follower has discarded bytes that it had stored. */
+  /// How often the follower has discarded bytes that it had stored.
   private int restarts;
 
-  /** How long the follower has answered heartbeats without storing any of the missing bytes. */
+  /// How long the follower has answered heartbeats without storing any of the missing bytes.
   private long stalledNanos;
 
   private long aliveAt;
 
-  /**
-   * The lowest last index that the snapshot may have, as requested by a follower that has lost its
-   * state machine's data.
-   */
+  /// The lowest last index that the snapshot may have, as requested by a follower that has lost its
+  /// state machine's data.
   private long requiredIndex;
 
   private long requestExpiresAt = Long.MIN_VALUE;
 
-  /** Returns the snapshot that the follower is receiving, or null. */
+  /// Returns the snapshot that the follower is receiving, or null.
   @Nullable SnapshotId id() {
     return id;
   }
@@ -105,7 +98,7 @@ final class SnapshotSendState {
     return nextOffset - offset;
   }
 
-  /** Returns whether no bytes have been in flight since the given time. */
+  /// Returns whether no bytes have been in flight since the given time.
   boolean isIdleSince(long time) {
     return inflightBytes() == 0 && settledAt <= time;
   }
@@ -118,14 +111,14 @@ final class SnapshotSendState {
     return isServed;
   }
 
-  /** Returns whether the transfer gets nowhere although the follower is reachable. */
+  /// Returns whether the transfer gets nowhere although the follower is reachable.
   boolean keepsFailing() {
     return restarts >= MAX_RESTARTS || stalledNanos >= MAX_STALL_NANOS;
   }
 
   // ---- snapshots requested by the follower
 
-  /** Records a request for a snapshot. It expires unless the follower keeps repeating it. */
+  /// Records a request for a snapshot. It expires unless the follower keeps repeating it.
   void requireIndex(long atLeast, long untilNanos) {
     requiredIndex = atLeast;
     requestExpiresAt = untilNanos;
@@ -141,7 +134,7 @@ final class SnapshotSendState {
 
   // ---- chunks
 
-  /** Returns whether another chunk may be sent under the leader's limit on bytes in flight. */
+  /// Returns whether another chunk may be sent under the leader's limit on bytes in flight.
   boolean maySend(long now, long limitBytes) {
     if (sendRequested || isUnreachable || now < retryAt) {
       return false;
@@ -184,12 +177,10 @@ final class SnapshotSendState {
     probe = probe == Probe.SENT ? Probe.DUE : probe;
   }
 
-  /**
-   * Records how many snapshot bytes the follower reports as stored. If that number has not grown,
-   * nothing is resent before a timeout, because the reply may answer a duplicate. A reply about a
-   * different snapshot is ignored as stale. Acting on it could make chunks of two snapshots
-   * alternate, and the follower would start over with each.
-   */
+  /// Records how many snapshot bytes the follower reports as stored. If that number has not grown,
+  /// nothing is resent before a timeout, because the reply may answer a duplicate. A reply about a
+  /// different snapshot is ignored as stale. Acting on it could make chunks of two snapshots
+  /// alternate, and the follower would start over with each.
   void onReply(SnapshotId snapshotId, long upTo, long window, long now) {
     if (!snapshotId.equals(lastSentId)) {
       return;
@@ -215,10 +206,8 @@ final class SnapshotSendState {
     backoff.reset();
   }
 
-  /**
-   * Handles a heartbeat reply. The timeout runs until that heartbeat was sent, not until now, so
-   * that a long round trip is not mistaken for a loss.
-   */
+  /// Handles a heartbeat reply. The timeout runs until that heartbeat was sent, not until now, so
+  /// that a long round trip is not mistaken for a loss.
   void onFollowerAlive(long heartbeatSentAt, long now, long baseTimeout) {
     isUnreachable = false;
     // Neither the follower's downtime nor its verification of a complete snapshot is a stall.
@@ -236,7 +225,7 @@ final class SnapshotSendState {
     }
   }
 
-  /** Treats the chunks in flight as lost, and sends one at a time until the follower stores one. */
+  /// Treats the chunks in flight as lost, and sends one at a time until the follower stores one.
   private void rewind(long now) {
     nextOffset = offset;
     followerWindow = 0;
@@ -245,7 +234,7 @@ final class SnapshotSendState {
     settledAt = now;
   }
 
-  /** Forgets the chunks in flight and all retry delays after a reconnection. */
+  /// Forgets the chunks in flight and all retry delays after a reconnection.
   void onReconnected(long now) {
     rewind(now);
     sendRequested = false;

@@ -1,10 +1,8 @@
 package io.bowline.raft.core;
 
-/**
- * Determines the index that a replica must apply after startup before it reports that it serves:
- * the group's commit index at that time. The local commit index is only a lower bound, because it
- * never exceeds the local log.
- */
+/// Determines the index that a replica must apply after startup before it reports that it serves:
+/// the group's commit index at that time. The local commit index is only a lower bound, because it
+/// never exceeds the local log.
 final class StartupCatchUpTracker {
   private final CoreState state;
   private long target = Long.MAX_VALUE;
@@ -16,17 +14,15 @@ final class StartupCatchUpTracker {
     this.state = state;
   }
 
-  /** Returns the index to apply, or {@code Long.MAX_VALUE} while it is unknown. */
+  /// Returns the index to apply, or `Long.MAX_VALUE` while it is unknown.
   long target() {
     return target;
   }
 
-  /**
-   * Records a leader's commit index, after the local one has been updated from it.
-   *
-   * @param isCapped whether it came in a heartbeat, which caps it at this replica's match index.
-   *     Such an index gives a provisional target, because no entries need follow a snapshot
-   */
+  /// Records a leader's commit index, after the local one has been updated from it.
+  ///
+  /// @param isCapped whether it came in a heartbeat, which caps it at this replica's match index.
+  ///   Such an index gives a provisional target, because no entries need follow a snapshot
   void onLeaderCommit(long index, boolean isCapped) {
     if (isFinal) {
       return;

@@ -18,11 +18,9 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Applies a list of changes to a membership, producing the target members and settings or a
- * refusal. Each change affects only the fields that it names. {@link ReconfigurationPlanner}
- * computes the intermediate steps.
- */
+/// Applies a list of changes to a membership, producing the target members and settings or a
+/// refusal. Each change affects only the fields that it names. [ReconfigurationPlanner] computes
+/// the intermediate steps.
 final class TargetMembership {
   private final Membership current;
   private final Function<NodeId, @Nullable ReplicaInfo> connectedReplicas;
@@ -35,10 +33,8 @@ final class TargetMembership {
   private @Nullable Refused redundancyRefusal;
   private @Nullable Refused tentativeRefusal;
 
-  /**
-   * The number of members that the change adds. Old members leave only after these have joined, so
-   * both count toward the maximum group size.
-   */
+  /// The number of members that the change adds. Old members leave only after these have joined, so
+  /// both count toward the maximum group size.
   private int added;
 
   TargetMembership(
@@ -76,18 +72,14 @@ final class TargetMembership {
     return settings;
   }
 
-  /**
-   * Returns the first node to be added that is not connected yet, or an empty list. Evaluation of
-   * the requested changes stops at that node.
-   */
+  /// Returns the first node to be added that is not connected yet, or an empty list. Evaluation of
+  /// the requested changes stops at that node.
   List<ProspectiveMember> unconnectedNodes() {
     return unconnectedNodes;
   }
 
-  /**
-   * Returns the nodes that the request asks to add although their IDs are already members, and that
-   * are not responding.
-   */
+  /// Returns the nodes that the request asks to add although their IDs are already members, and
+  /// that are not responding.
   List<ProspectiveMember> unresponsiveMembers() {
     return unresponsiveMembers;
   }
@@ -137,10 +129,8 @@ final class TargetMembership {
     return members.stream().filter(member -> member.id().equals(id)).toList();
   }
 
-  /**
-   * Returns the member with this ID. Records a refusal and returns null unless there is exactly
-   * one.
-   */
+  /// Returns the member with this ID. Records a refusal and returns null unless there is exactly
+  /// one.
   private @Nullable Member uniqueMember(NodeId id) {
     List<Member> matching = membersWithId(id);
     if (matching.isEmpty()) {
@@ -240,7 +230,7 @@ final class TargetMembership {
     return member.as(role);
   }
 
-  /** Adds the replica that is connected under this ID, if it is eligible. */
+  /// Adds the replica that is connected under this ID, if it is eligible.
   private void addNewReplica(NodeId id, String address, UnaryOperator<Member> configure) {
     requireFreeAddress(address, id, current.members());
     if (current.members().size() + ++added > Membership.MAX_MEMBERS) {
@@ -273,12 +263,10 @@ final class TargetMembership {
     members.add(configure.apply(fresh));
   }
 
-  /**
-   * Refuses the change if a member with another node ID has this address, even one that is about to
-   * leave. A replica and its replacement under the same node ID may share an address.
-   *
-   * @param earlier the members of the current membership that count besides those of the target
-   */
+  /// Refuses the change if a member with another node ID has this address, even one that is about
+  /// to leave. A replica and its replacement under the same node ID may share an address.
+  ///
+  /// @param earlier the members of the current membership that count besides those of the target
   private void requireFreeAddress(String address, NodeId id, List<Member> earlier) {
     Stream.concat(earlier.stream(), members.stream())
         .filter(member -> member.address().equals(address) && !member.id().equals(id))
@@ -323,10 +311,8 @@ final class TargetMembership {
     }
   }
 
-  /**
-   * Replaces a member with a replica that has the same node ID but a new data directory. The new
-   * replica inherits the role, priority and attributes (identity.md rule 18).
-   */
+  /// Replaces a member with a replica that has the same node ID but a new data directory. The new
+  /// replica inherits the role, priority and attributes (identity.md rule 18).
   private void replaceIncarnation(NodeId id, String address) {
     List<Member> matching = membersWithId(id);
     if (matching.isEmpty()) {
@@ -373,11 +359,9 @@ final class TargetMembership {
     }
   }
 
-  /**
-   * Raises the group's feature or application level (its compatibility version) if every member
-   * supports the new one. The check uses current handshakes, because a member may have changed
-   * version since its levels were stored.
-   */
+  /// Raises the group's feature or application level (its compatibility version) if every member
+  /// supports the new one. The check uses current handshakes, because a member may have changed
+  /// version since its levels were stored.
   private void raiseLevels(GroupSettings next) {
     if (next.featureLevel() < settings.featureLevel()
         || next.applicationLevel() < settings.applicationLevel()) {

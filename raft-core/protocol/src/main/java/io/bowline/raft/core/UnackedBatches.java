@@ -1,8 +1,8 @@
 package io.bowline.raft.core;
 
-/** Tracks unacknowledged batches of entries, oldest first, and their total size in bytes. */
+/// Tracks unacknowledged batches of entries, oldest first, and their total size in bytes.
 final class UnackedBatches {
-  /** Last index and bytes of each batch. */
+  /// Last index and bytes of each batch.
   private final LongPairQueue batches = new LongPairQueue();
 
   private long bytes;
@@ -28,7 +28,7 @@ final class UnackedBatches {
     bytes += batchBytes;
   }
 
-  /** Removes the batches that end at or below the index, and returns whether there were any. */
+  /// Removes the batches that end at or below the index, and returns whether there were any.
   boolean acknowledgeUpTo(long index) {
     int before = batches.size();
     while (!batches.isEmpty() && batches.first() <= index) {

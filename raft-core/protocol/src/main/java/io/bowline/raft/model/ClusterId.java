@@ -1,16 +1,14 @@
 package io.bowline.raft.model;
 
-/**
- * A cluster's name: 1 to 63 characters from {@code [A-Za-z0-9._-]}. Nodes reject peers from other
- * clusters.
- */
+/// A cluster's name: 1 to 63 characters from `[A-Za-z0-9._-]`. Nodes reject peers from other
+/// clusters.
 public record ClusterId(String value) implements Comparable<ClusterId> {
-  /** Throws {@link IllegalArgumentException} if the name is invalid. */
+  /// Throws [IllegalArgumentException] if the name is invalid.
   public ClusterId {
     IdValidator.require("cluster id", value);
   }
 
-  /** Returns the cluster ID with the given name. */
+  /// Returns the cluster ID with the given name.
   public static ClusterId of(String value) {
     return new ClusterId(value);
   }

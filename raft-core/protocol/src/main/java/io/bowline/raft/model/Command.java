@@ -8,25 +8,21 @@ import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A request together with its {@link CommandType}. A service with typed commands runs on a {@code
- * RaftNode<Command, Reply>}. Only code that sees all commands needs this class, such as an
- * admission rule or a simulator test. Immutable if the request is.
- *
- * <pre>{@code
- * group.admit((submitter, command) -> !command.is(CLOSE) || submitter.name().equals("admin"));
- * }</pre>
- */
+/// A request together with its [CommandType]. A service with typed commands runs on a
+/// `RaftNode<Command, Reply>`. Only code that sees all commands needs this class, such as an
+/// admission rule or a simulator test. Immutable if the request is.
+///
+/// ```java
+/// group.admit((submitter, command) -> !command.is(CLOSE) || submitter.name().equals("admin"));
+/// ```
 public final class Command {
   private static final Command TICK = CommandType.TICK.command(true);
 
   private final CommandType<?, ?> type;
   private final Object request;
 
-  /**
-   * The bytes that this command was decoded from, if its type has earlier requests. Older members
-   * would get these bytes, and encoding the request again can give others.
-   */
+  /// The bytes that this command was decoded from, if its type has earlier requests. Older members
+  /// would get these bytes, and encoding the request again can give others.
   private final byte @Nullable [] received;
 
   Command(CommandType<?, ?> type, Object request) {
@@ -43,25 +39,23 @@ public final class Command {
     return new Command(type, request, bytes);
   }
 
-  /** Returns the command that the leader proposes when a timer is due. See {@link Reply#tick}. */
+  /// Returns the command that the leader proposes when a timer is due. See [Reply#tick].
   public static Command tick() {
     return TICK;
   }
 
-  /** For the library: wraps one of its own commands. A node refuses it from every caller. */
+  /// For the library: wraps one of its own commands. A node refuses it from every caller.
   public static Command builtIn(byte[] content) {
     return CommandType.BUILT_IN.command(content);
   }
 
-  /**
-   * Returns whether the leader created this command for the library, for example to correct the
-   * date. A state machine that wraps a {@code RocksService} must pass it on unchanged.
-   */
+  /// Returns whether the leader created this command for the library, for example to correct the
+  /// date. A state machine that wraps a `RocksService` must pass it on unchanged.
   public boolean isBuiltIn() {
     return is(CommandType.BUILT_IN);
   }
 
-  /** Returns a codec that encodes any command, and decodes the given types and the library's. */
+  /// Returns a codec that encodes any command, and decodes the given types and the library's.
   public static Codec<Command> codec(Collection<? extends CommandType<?, ?>> types) {
     return new TypedCodec(List.copyOf(types), CommandType.finder(NameHeader.COMMAND, types));
   }
@@ -79,12 +73,10 @@ public final class Command {
     }
   }
 
-  /**
-   * Decodes the request with each {@linkplain CommandType#before earlier codec} that a member may
-   * still use at the group's application level. The leader calls this before it proposes a command.
-   *
-   * @throws RuntimeException if such a codec throws it, or returns null
-   */
+  /// Decodes the request with each [earlier codec][CommandType#before] that a member may still use
+  /// at the group's application level. The leader calls this before it proposes a command.
+  ///
+  /// @throws RuntimeException if such a codec throws it, or returns null
   public void requireDecodableAt(int applicationLevel) {
     for (Codec<?> earlier : type.earlierRequestsAt(applicationLevel)) {
       ByteBuffer bytes = ByteBuffer.wrap(received != null ? received : encode(type));
@@ -98,21 +90,19 @@ public final class Command {
     return own.requests().encode(request(own));
   }
 
-  /** Returns the type. */
+  /// Returns the type.
   public CommandType<?, ?> type() {
     return type;
   }
 
-  /** Returns whether this command has a type of the given one's name. */
+  /// Returns whether this command has a type of the given one's name.
   public boolean is(CommandType<?, ?> other) {
     return type.name().equals(other.name());
   }
 
-  /**
-   * Returns the request.
-   *
-   * @throws IllegalArgumentException if this command has another type
-   */
+  /// Returns the request.
+  ///
+  /// @throws IllegalArgumentException if this command has another type
   @SuppressWarnings("unchecked") // Callers must use one pair of types for each command name.
   public <Q> Q request(CommandType<Q, ?> expected) {
     if (!is(expected)) {

@@ -1,16 +1,14 @@
 package io.bowline.raft.model;
 
-/**
- * Thrown when an encoded command exceeds {@code maxCommandBytes}. The command was not sent, and
- * retrying it cannot succeed.
- */
+/// Thrown when an encoded command exceeds `maxCommandBytes`. The command was not sent, and retrying
+/// it cannot succeed.
 public final class CommandTooLargeException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;
 
   private final long bytes;
   private final long limit;
 
-  /** Creates an exception from the encoded size and the limit, both in bytes. */
+  /// Creates an exception from the encoded size and the limit, both in bytes.
   public CommandTooLargeException(long bytes, long limit) {
     super(
         "a command of "
@@ -22,12 +20,12 @@ public final class CommandTooLargeException extends IllegalArgumentException {
     this.limit = limit;
   }
 
-  /** Returns the command's encoded size in bytes. */
+  /// Returns the command's encoded size in bytes.
   public long bytes() {
     return bytes;
   }
 
-  /** Returns the limit in bytes. */
+  /// Returns the limit in bytes.
   public long limit() {
     return limit;
   }

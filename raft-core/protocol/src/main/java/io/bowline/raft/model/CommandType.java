@@ -11,31 +11,29 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Function;
 
-/**
- * A named command with its own request and reply types. Declare it as a constant that the service
- * and its callers share. Immutable and thread-safe.
- *
- * <pre>{@code
- * static final CommandType<Deposit, Long> DEPOSIT =
- *     CommandType.of("deposit", JacksonCodec.stable(Deposit.class), Codec.int64());
- *
- * long balance = client.submitAndWait(DEPOSIT, new Deposit("ada", 5)).orElseThrow();
- * }</pre>
- *
- * <p>The name travels with the request, and selects the handler. The leader refuses a command as
- * {@link Refusal.Invalid}, before it reaches the log, if the name is unknown, the request does not
- * decode, or the group has not reached the command's {@linkplain #since level}.
- *
- * @param <Q> the request type
- * @param <A> the reply type
- */
+/// A named command with its own request and reply types. Declare it as a constant that the service
+/// and its callers share. Immutable and thread-safe.
+///
+/// ```java
+/// static final CommandType<Deposit, Long> DEPOSIT =
+///     CommandType.of("deposit", JacksonCodec.stable(Deposit.class), Codec.int64());
+///
+/// long balance = client.submitAndWait(DEPOSIT, new Deposit("ada", 5)).orElseThrow();
+/// ```
+///
+/// The name travels with the request, and selects the handler. The leader refuses a command as
+/// [Refusal.Invalid], before it reaches the log, if the name is unknown, the request does not
+/// decode, or the group has not reached the command's [level][#since].
+///
+/// @param <Q> the request type
+/// @param <A> the reply type
 public final class CommandType<Q, A> {
   private static final Codec<Boolean> EMPTY = Codec.of(_ -> new byte[0], _ -> true);
 
-  /** No application can declare the empty name. */
+  /// No application can declare the empty name.
   static final CommandType<Boolean, Boolean> TICK = create("", EMPTY, EMPTY);
 
-  /** No application can declare a name with a slash, and a release before level 4 refuses it. */
+  /// No application can declare a name with a slash, and a release before level 4 refuses it.
   static final CommandType<byte[], Boolean> BUILT_IN = create("/", Codec.bytes(), EMPTY);
 
   private final String name;
@@ -43,7 +41,7 @@ public final class CommandType<Q, A> {
   private final Codec<A> replies;
   private final int level;
 
-  /** The request codecs of older versions, by the level that replaced each. Never modified. */
+  /// The request codecs of older versions, by the level that replaced each. Never modified.
   private final NavigableMap<Integer, Codec<?>> earlierRequests;
 
   private CommandType(
@@ -59,15 +57,13 @@ public final class CommandType<Q, A> {
     this.earlierRequests = earlierRequests;
   }
 
-  /**
-   * Declares a command type.
-   *
-   * @param name 1 to 64 ASCII letters, digits, dots, dashes or underscores; unique within a group.
-   *     The log stores it, so it must never change
-   * @param requests must decode every request that the log may still hold
-   * @param replies must encode a reply to the same bytes on every replica
-   * @throws IllegalArgumentException if the name is invalid, or {@link Codec#checkType} fails
-   */
+  /// Declares a command type.
+  ///
+  /// @param name 1 to 64 ASCII letters, digits, dots, dashes or underscores; unique within a group.
+  ///   The log stores it, so it must never change
+  /// @param requests must decode every request that the log may still hold
+  /// @param replies must encode a reply to the same bytes on every replica
+  /// @throws IllegalArgumentException if the name is invalid, or [Codec#checkType] fails
   public static <Q, A> CommandType<Q, A> of(String name, Codec<Q> requests, Codec<A> replies) {
     NameHeader.requireValidName("command", name);
     requireNonNull(requests, "requests").checkType();
@@ -85,14 +81,12 @@ public final class CommandType<Q, A> {
         Collections.emptyNavigableMap());
   }
 
-  /**
-   * Returns a copy that the leader refuses until the group has reached an application level. Use it
-   * for every command that you add to a running service, because a member that is not upgraded yet
-   * halts on an unknown command. A node supports the highest level among its commands.
-   *
-   * @param applicationLevel at least 1, which is the default
-   * @throws IllegalArgumentException if the level is below 1
-   */
+  /// Returns a copy that the leader refuses until the group has reached an application level. Use
+  /// it for every command that you add to a running service, because a member that is not upgraded
+  /// yet halts on an unknown command. A node supports the highest level among its commands.
+  ///
+  /// @param applicationLevel at least 1, which is the default
+  /// @throws IllegalArgumentException if the level is below 1
   public CommandType<Q, A> since(int applicationLevel) {
     if (applicationLevel < 1) {
       throw new IllegalArgumentException(
@@ -101,17 +95,15 @@ public final class CommandType<Q, A> {
     return new CommandType<>(name, requests, replies, applicationLevel, earlierRequests);
   }
 
-  /**
-   * Returns a copy whose request has changed at an application level, for example by a new field.
-   * Until the group reaches that level, the leader refuses each request that the earlier codec
-   * cannot decode, because it would halt the members that are not upgraded yet. A node that has
-   * this command supports that level. Call this method once for each change.
-   *
-   * @param applicationLevel the first level of the changed request; at least 2
-   * @param earlier the codec that the older version passed to {@link #of}. Only {@code decode} is
-   *     called, on any thread
-   * @throws IllegalArgumentException if the level is below 2, or already has an earlier codec
-   */
+  /// Returns a copy whose request has changed at an application level, for example by a new field.
+  /// Until the group reaches that level, the leader refuses each request that the earlier codec
+  /// cannot decode, because it would halt the members that are not upgraded yet. A node that has
+  /// this command supports that level. Call this method once for each change.
+  ///
+  /// @param applicationLevel the first level of the changed request; at least 2
+  /// @param earlier the codec that the older version passed to [#of]. Only `decode` is called, on
+  ///   any thread
+  /// @throws IllegalArgumentException if the level is below 2, or already has an earlier codec
   public CommandType<Q, A> before(int applicationLevel, Codec<?> earlier) {
     if (applicationLevel < 2 || earlierRequests.containsKey(applicationLevel)) {
       throw new IllegalArgumentException(
@@ -126,47 +118,47 @@ public final class CommandType<Q, A> {
     return new CommandType<>(name, requests, replies, level, all);
   }
 
-  /** Returns the highest level that was passed to {@link #since} or {@link #before}, or 1. */
+  /// Returns the highest level that was passed to [#since] or [#before], or 1.
   public int impliedLevel() {
     return earlierRequests.isEmpty() ? level : Math.max(level, earlierRequests.lastKey());
   }
 
-  /** Returns the request codecs of the older versions that may run in a group at this level. */
+  /// Returns the request codecs of the older versions that may run in a group at this level.
   Collection<Codec<?>> earlierRequestsAt(int groupLevel) {
     return earlierRequests.tailMap(groupLevel, false).values();
   }
 
-  /** Returns the name. */
+  /// Returns the name.
   public String name() {
     return name;
   }
 
-  /** Returns the lowest application level at which the leader accepts this command. */
+  /// Returns the lowest application level at which the leader accepts this command.
   public int level() {
     return level;
   }
 
-  /** Returns the codec for requests as they are sent, including the header with the name. */
+  /// Returns the codec for requests as they are sent, including the header with the name.
   public Codec<Q> requests() {
     return requests;
   }
 
-  /** Returns the codec for replies as they are sent, including the header with the name. */
+  /// Returns the codec for replies as they are sent, including the header with the name.
   public Codec<A> replies() {
     return replies;
   }
 
-  /** Pairs this type with a request, for code that takes any command, such as the simulator. */
+  /// Pairs this type with a request, for code that takes any command, such as the simulator.
   public Command command(Q request) {
     return new Command(this, requireNonNull(request, () -> "the request of " + this + " is null"));
   }
 
-  /** Pairs this type with a reply, for code that takes any reply, such as a simulator's model. */
+  /// Pairs this type with a reply, for code that takes any reply, such as a simulator's model.
   public Reply reply(A value) {
     return new Reply(this, requireNonNull(value, () -> "the reply to " + this + " is null"));
   }
 
-  /** Returns the reply to a command whose handler throws a {@link Rejection} with this reason. */
+  /// Returns the reply to a command whose handler throws a [Rejection] with this reason.
   public Reply rejection(String reason) {
     return Reply.rejecting(this, requireNonNull(reason, "reason"));
   }
@@ -179,10 +171,9 @@ public final class CommandType<Q, A> {
     return name.isEmpty() ? "the tick" : "command '" + name + "'";
   }
 
-  /**
-   * Returns the command name in an encoded request, or empty if the request is not a typed command.
-   * The library's own timer command has an empty name. Does not move the buffer's position.
-   */
+  /// Returns the command name in an encoded request, or empty if the request is not a typed
+  /// command. The library's own timer command has an empty name. Does not move the buffer's
+  /// position.
   public static Optional<String> nameOf(ByteBuffer request) {
     return NameHeader.COMMAND.nameIn(request);
   }
@@ -200,7 +191,7 @@ public final class CommandType<Q, A> {
     return reply(replies.decode(bytes));
   }
 
-  /** Returns a function that finds the type that encoded bytes name in their header. */
+  /// Returns a function that finds the type that encoded bytes name in their header.
   static Function<ByteBuffer, CommandType<?, ?>> finder(
       NameHeader header, Collection<? extends CommandType<?, ?>> types) {
     Map<String, CommandType<?, ?>> byName = new TreeMap<>();

@@ -7,7 +7,7 @@ import java.util.zip.Deflater;
 import java.util.zip.DeflaterOutputStream;
 import java.util.zip.InflaterInputStream;
 
-/** Snapshot compression with the JDK's zlib implementation. */
+/// Snapshot compression with the JDK's zlib implementation.
 record DeflateCompression(int level) implements SnapshotCompression {
   private static final int BUFFER_BYTES = 64 << 10;
 

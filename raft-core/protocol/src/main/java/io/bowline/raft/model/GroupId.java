@@ -2,14 +2,14 @@ package io.bowline.raft.model;
 
 import org.jspecify.annotations.Nullable;
 
-/** A Raft group's name within its cluster: 1 to 63 characters from {@code [A-Za-z0-9._-]}. */
+/// A Raft group's name within its cluster: 1 to 63 characters from `[A-Za-z0-9._-]`.
 public record GroupId(String value) implements Comparable<GroupId> {
-  /** Throws {@link IllegalArgumentException} if the name is invalid. */
+  /// Throws [IllegalArgumentException] if the name is invalid.
   public GroupId {
     IdValidator.require("group id", value);
   }
 
-  /** Returns the group ID with the given name. */
+  /// Returns the group ID with the given name.
   public static GroupId of(String value) {
     return new GroupId(value);
   }

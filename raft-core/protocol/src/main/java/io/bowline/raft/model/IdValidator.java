@@ -2,10 +2,8 @@ package io.bowline.raft.model;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * Validates cluster, group and node IDs: 1 to 63 characters from {@code [A-Za-z0-9._-]}, other than
- * "." and "..".
- */
+/// Validates cluster, group and node IDs: 1 to 63 characters from `[A-Za-z0-9._-]`, other than "."
+/// and "..".
 final class IdValidator {
   private static final int MAX_LENGTH = 63;
 

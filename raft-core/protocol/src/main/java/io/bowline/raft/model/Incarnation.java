@@ -4,17 +4,15 @@ import java.util.HexFormat;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A random 128-bit ID assigned when a data directory is created. A node that restarts on an empty
- * disk gets a new incarnation and counts as a different replica.
- */
+/// A random 128-bit ID assigned when a data directory is created. A node that restarts on an empty
+/// disk gets a new incarnation and counts as a different replica.
 public record Incarnation(long high, long low) {
-  /** Generates a random incarnation. */
+  /// Generates a random incarnation.
   public static Incarnation draw(RandomGenerator random) {
     return new Incarnation(random.nextLong(), random.nextLong());
   }
 
-  /** Parses the 32 hex digits produced by {@link #toString}. */
+  /// Parses the 32 hex digits produced by [#toString].
   public static Incarnation parse(String text) {
     if (text.length() != 32) {
       throw new IllegalArgumentException("incarnation '" + text + "' is not 32 hex digits");

@@ -10,29 +10,25 @@ import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A group's members and settings. A membership takes effect as soon as its entry is appended (§6).
- *
- * @param members sorted by ID; an ID appears twice while one incarnation replaces another
- *     (identity.md rule 18)
- * @param settings the group-wide settings
- * @param removed the last {@link #MAX_REMOVED} removed replicas, oldest first; they cannot be added
- *     again (identity.md rule 17)
- * @param origin the change request that produced this membership
- */
+/// A group's members and settings. A membership takes effect as soon as its entry is appended (§6).
+///
+/// @param members sorted by ID; an ID appears twice while one incarnation replaces another
+///   (identity.md rule 18)
+/// @param settings the group-wide settings
+/// @param removed the last [#MAX_REMOVED] removed replicas, oldest first; they cannot be added
+///   again (identity.md rule 17)
+/// @param origin the change request that produced this membership
 public record Membership(
     List<Member> members, GroupSettings settings, List<Removal> removed, Origin origin) {
-  /**
-   * The highest feature level that this library supports. A new group starts at this level, unless
-   * it is bootstrapped {@linkplain #withFeatureLevel with a lower one}, or an initial member runs
-   * an older release. An existing group keeps its level until an operator raises it.
-   */
+  /// The highest feature level that this library supports. A new group starts at this level, unless
+  /// it is bootstrapped [with a lower one][#withFeatureLevel], or an initial member runs an older
+  /// release. An existing group keeps its level until an operator raises it.
   public static final int FEATURE_LEVEL = 4;
 
-  /** The maximum number of members in a group. */
+  /// The maximum number of members in a group.
   public static final int MAX_MEMBERS = 64;
 
-  /** The maximum number of removed replicas that a membership remembers. */
+  /// The maximum number of removed replicas that a membership remembers.
   public static final int MAX_REMOVED = 64;
 
   private static final int FORMAT = 1;
@@ -42,10 +38,8 @@ public record Membership(
           .thenComparingLong(m -> m.incarnation() == null ? 0 : m.incarnation().high())
           .thenComparingLong(m -> m.incarnation() == null ? 0 : m.incarnation().low());
 
-  /**
-   * Sorts the members. Throws {@link IllegalArgumentException} for a duplicate, more than 64
-   * members, or no voter.
-   */
+  /// Sorts the members. Throws [IllegalArgumentException] for a duplicate, more than 64 members, or
+  /// no voter.
   public Membership {
     members = sorted(Collections.unmodifiableList(new ArrayList<>(members)));
     removed =
@@ -74,16 +68,14 @@ public record Membership(
     }
   }
 
-  /** Creates a membership with no removal history. */
+  /// Creates a membership with no removal history.
   public Membership(List<Member> members, GroupSettings settings) {
     this(members, settings, List.of(), Origin.NONE);
   }
 
-  /**
-   * Whether two members may share a node ID because one is replacing the other: they must have
-   * different incarnations (data directories) and never be in the same voter set (identity.md rule
-   * 18).
-   */
+  /// Whether two members may share a node ID because one is replacing the other: they must have
+  /// different incarnations (data directories) and never be in the same voter set (identity.md rule
+  /// 18).
   private static boolean isReplacementPair(Member one, Member other) {
     return one.incarnation() != null
         && other.incarnation() != null
@@ -92,30 +84,25 @@ public record Membership(
         && !(one.role().votesOutgoing() && other.role().votesOutgoing());
   }
 
-  /** The initial voters of a new group under the default settings. */
+  /// The initial voters of a new group under the default settings.
   public static Membership of(Member... members) {
     return new Membership(List.of(members), GroupSettings.defaults());
   }
 
-  /**
-   * Returns a copy that bootstraps a group at the given feature level, or at the highest level that
-   * all initial members support if that is lower. Give every initial member the same value; if they
-   * differ, the member with the lowest ID decides. An existing group is not affected.
-   *
-   * @param level 1 to {@link #FEATURE_LEVEL}; a release that does not support it cannot run the
-   *     group
-   */
+  /// Returns a copy that bootstraps a group at the given feature level, or at the highest level
+  /// that all initial members support if that is lower. Give every initial member the same value;
+  /// if they differ, the member with the lowest ID decides. An existing group is not affected.
+  ///
+  /// @param level 1 to [#FEATURE_LEVEL]; a release that does not support it cannot run the group
   public Membership withFeatureLevel(int level) {
     return new Membership(
         members, settings.withLevels(level, settings.applicationLevel()), removed, origin);
   }
 
-  /**
-   * Parses the initial voters of a new group from text such as {@code n1=host1:7101,
-   * n2=host2:7101}. The group gets the default settings.
-   *
-   * @throws IllegalArgumentException if a member is malformed or listed twice, or there is none
-   */
+  /// Parses the initial voters of a new group from text such as `n1=host1:7101, n2=host2:7101`. The
+  /// group gets the default settings.
+  ///
+  /// @throws IllegalArgumentException if a member is malformed or listed twice, or there is none
   public static Membership parse(String voters) {
     List<Member> members = new ArrayList<>();
     for (String voter : voters.split(",", -1)) {
@@ -130,11 +117,9 @@ public record Membership(
     return new Membership(members, GroupSettings.defaults());
   }
 
-  /**
-   * Returns the address of a member.
-   *
-   * @throws IllegalArgumentException if the node is not a member
-   */
+  /// Returns the address of a member.
+  ///
+  /// @throws IllegalArgumentException if the node is not a member
   public String address(NodeId id) {
     Member member = member(id);
     if (member == null) {
@@ -147,10 +132,8 @@ public record Membership(
     return member.address();
   }
 
-  /**
-   * Returns the member with the node ID, or null. While a voter is being replaced by a new replica
-   * with the same ID, both are members, and this returns the old one.
-   */
+  /// Returns the member with the node ID, or null. While a voter is being replaced by a new replica
+  /// with the same ID, both are members, and this returns the old one.
   public @Nullable Member member(NodeId id) {
     Member found = null;
     for (Member member : members) {
@@ -161,7 +144,7 @@ public record Membership(
     return found;
   }
 
-  /** Returns the member with the peer's node ID and incarnation, or null. */
+  /// Returns the member with the peer's node ID and incarnation, or null.
   public @Nullable Member member(Peer replica) {
     for (Member member : members) {
       if (member.is(replica)) {
@@ -171,20 +154,18 @@ public record Membership(
     return null;
   }
 
-  /** Returns each member's ID, role and address for display. */
+  /// Returns each member's ID, role and address for display.
   public List<String> describe() {
     return members.stream().map(m -> m.id() + " " + m.role() + " " + m.address()).toList();
   }
 
-  /** Returns whether this is a joint configuration, which needs a majority of both voter sets. */
+  /// Returns whether this is a joint configuration, which needs a majority of both voter sets.
   public boolean isJoint() {
     return members.stream().anyMatch(m -> m.role().isJoint());
   }
 
-  /**
-   * Returns a copy in which the given member has the given incarnation (data directory ID).
-   * Bootstrap uses this to turn the configured member list into the group's first membership.
-   */
+  /// Returns a copy in which the given member has the given incarnation (data directory ID).
+  /// Bootstrap uses this to turn the configured member list into the group's first membership.
   public Membership naming(NodeId id, Incarnation replica) {
     return new Membership(
         members.stream().map(m -> m.id().equals(id) ? m.withIncarnation(replica) : m).toList(),
@@ -193,10 +174,8 @@ public record Membership(
         origin);
   }
 
-  /**
-   * Returns the log index at which the incarnation was removed, or empty if no removal is
-   * remembered.
-   */
+  /// Returns the log index at which the incarnation was removed, or empty if no removal is
+  /// remembered.
   public OptionalLong removedAt(Incarnation replica) {
     for (int i = 0; i < removed.size(); i++) {
       if (removed.get(i).incarnation().equals(replica)) {
@@ -206,18 +185,14 @@ public record Membership(
     return OptionalLong.empty();
   }
 
-  /**
-   * Returns whether the peer is a member. Both node ID and incarnation must match (identity.md rule
-   * 13).
-   */
+  /// Returns whether the peer is a member. Both node ID and incarnation must match (identity.md
+  /// rule 13).
   public boolean names(Peer peer) {
     return member(peer) != null;
   }
 
-  /**
-   * Returns a hash of the IDs, roles, priorities and settings, on which all initial members must
-   * agree (identity.md rule 9). Excludes addresses, incarnations, attributes and levels.
-   */
+  /// Returns a hash of the IDs, roles, priorities and settings, on which all initial members must
+  /// agree (identity.md rule 9). Excludes addresses, incarnations, attributes and levels.
   public long listHash() {
     List<Member> bare =
         members.stream()
@@ -226,7 +201,7 @@ public record Membership(
     return FoundingId.of(new Membership(bare, settings.withLevels(1, 1))).high();
   }
 
-  /** The payload of a membership entry (docs/design/formats.md). */
+  /// The payload of a membership entry (docs/design/formats.md).
   public byte[] encode() {
     int size = 4 + 8 + 4 + 4 + 8 + 8 + 4 + 4 + 1 + 24 * removed.size() + 8 + 8 + 1;
     for (Member member : members) {
@@ -269,10 +244,7 @@ public record Membership(
     return out.array();
   }
 
-  /**
-   * Decodes the output of {@link #encode}. Throws {@link IllegalArgumentException} if it is
-   * malformed.
-   */
+  /// Decodes the output of [#encode]. Throws [IllegalArgumentException] if it is malformed.
   public static Membership decode(ByteBuffer bytes) {
     try {
       ByteBuffer in = bytes.slice().order(ByteOrder.LITTLE_ENDIAN);
@@ -336,9 +308,7 @@ public record Membership(
     return removed;
   }
 
-  /**
-   * Sorts the members if necessary. Those of a decoded or derived membership are already in order.
-   */
+  /// Sorts the members if necessary. Those of a decoded or derived membership are already in order.
   private static List<Member> sorted(List<Member> members) {
     for (int i = 1; i < members.size(); i++) {
       if (members.get(i - 1).id().compareTo(members.get(i).id()) >= 0) {

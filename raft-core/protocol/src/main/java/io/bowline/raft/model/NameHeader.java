@@ -6,10 +6,8 @@ import static java.util.Objects.requireNonNull;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/**
- * The start of a typed request or reply: a magic number, the length of the type's name in one byte,
- * and the name. Logs and sessions store these headers, so the format must never change.
- */
+/// The start of a typed request or reply: a magic number, the length of the type's name in one
+/// byte, and the name. Logs and sessions store these headers, so the format must never change.
 enum NameHeader {
   // The byte 0xFF never occurs in UTF-8, and cannot begin a protobuf message.
   QUERY(0xFF425151),
@@ -36,7 +34,7 @@ enum NameHeader {
     }
   }
 
-  /** Returns the name, or empty if the bytes lack this header. Does not move the position. */
+  /// Returns the name, or empty if the bytes lack this header. Does not move the position.
   Optional<String> nameIn(ByteBuffer encoded) {
     ByteBuffer bytes = encoded.slice();
     if (bytes.remaining() < NAME_OFFSET || bytes.getInt() != magic) {
@@ -48,12 +46,12 @@ enum NameHeader {
         : Optional.of(US_ASCII.decode(bytes.slice(NAME_OFFSET, length)).toString());
   }
 
-  /** Like {@link #nameIn}, but returns the bytes that follow the name. */
+  /// Like [#nameIn], but returns the bytes that follow the name.
   Optional<ByteBuffer> bodyIn(ByteBuffer encoded) {
     return nameIn(encoded).map(name -> encoded.slice().position(NAME_OFFSET + name.length()));
   }
 
-  /** Returns a codec that adds this header, and throws {@code problem} for bytes without it. */
+  /// Returns a codec that adds this header, and throws `problem` for bytes without it.
   <T> Codec<T> prefix(String name, Codec<T> codec, String problem) {
     byte[] header =
         ByteBuffer.allocate(NAME_OFFSET + name.length())

@@ -3,7 +3,7 @@ package io.bowline.raft.model;
 import java.io.InputStream;
 import java.io.OutputStream;
 
-/** Stores snapshots uncompressed. */
+/// Stores snapshots uncompressed.
 final class NoCompression implements SnapshotCompression {
   @Override
   public int code() {

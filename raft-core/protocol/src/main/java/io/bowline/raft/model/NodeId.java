@@ -2,14 +2,14 @@ package io.bowline.raft.model;
 
 import org.jspecify.annotations.Nullable;
 
-/** A node's name within its cluster: 1 to 63 characters from {@code [A-Za-z0-9._-]}. */
+/// A node's name within its cluster: 1 to 63 characters from `[A-Za-z0-9._-]`.
 public record NodeId(String value) implements Comparable<NodeId> {
-  /** Throws {@link IllegalArgumentException} if the name is invalid. */
+  /// Throws [IllegalArgumentException] if the name is invalid.
   public NodeId {
     IdValidator.require("node id", value);
   }
 
-  /** Returns the node ID with the given name. */
+  /// Returns the node ID with the given name.
   public static NodeId of(String value) {
     return new NodeId(value);
   }

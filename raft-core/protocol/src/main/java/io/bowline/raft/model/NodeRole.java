@@ -1,6 +1,6 @@
 package io.bowline.raft.model;
 
-/** A node's Raft role in its current term (§5.1). */
+/// A node's Raft role in its current term (§5.1).
 public enum NodeRole {
   FOLLOWER,
   CANDIDATE,

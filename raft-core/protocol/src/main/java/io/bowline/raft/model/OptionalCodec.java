@@ -3,7 +3,7 @@ package io.bowline.raft.model;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/** Implements {@link Codec#optional}. Logs and tables store its format, which must never change. */
+/// Implements [Codec#optional]. Logs and tables store its format, which must never change.
 record OptionalCodec<T>(Codec<T> values) implements Codec<Optional<T>> {
   private static final byte PRESENT = 1;
 

@@ -3,14 +3,12 @@ package io.bowline.raft.model;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Thrown by {@link Outcome#orElseThrow()} when a call has no reply. Check {@link
- * #mayHaveBeenApplied} before you submit the command again.
- */
+/// Thrown by [Outcome#orElseThrow()] when a call has no reply. Check [#mayHaveBeenApplied] before
+/// you submit the command again.
 public final class OutcomeException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** Whether the outcome was {@link Outcome.Unknown}. */
+  /// Whether the outcome was [Outcome.Unknown].
   private final boolean mayHaveBeenApplied;
 
   private final transient @Nullable Refusal refusal;
@@ -30,14 +28,12 @@ public final class OutcomeException extends RuntimeException {
     this.refusal = null;
   }
 
-  /** Returns true if the outcome was {@link Outcome.Unknown}, false if the call had no effect. */
+  /// Returns true if the outcome was [Outcome.Unknown], false if the call had no effect.
   public boolean mayHaveBeenApplied() {
     return mayHaveBeenApplied;
   }
 
-  /**
-   * Returns why the call was refused. Empty if the outcome was unknown, and after deserialization.
-   */
+  /// Returns why the call was refused. Empty if the outcome was unknown, and after deserialization.
   public Optional<Refusal> refusal() {
     return Optional.ofNullable(refusal);
   }

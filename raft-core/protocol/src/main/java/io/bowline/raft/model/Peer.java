@@ -3,11 +3,9 @@ package io.bowline.raft.model;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A replica's identity: its node ID and its incarnation, the random ID of its data directory. Votes
- * and acknowledgements count only for this pair, so a node that has lost its disk is not mistaken
- * for the member that it used to be.
- */
+/// A replica's identity: its node ID and its incarnation, the random ID of its data directory.
+/// Votes and acknowledgements count only for this pair, so a node that has lost its disk is not
+/// mistaken for the member that it used to be.
 public record Peer(NodeId id, Incarnation incarnation) {
   // Written out because the generated methods are slow until the JIT has optimized them.
   @Override

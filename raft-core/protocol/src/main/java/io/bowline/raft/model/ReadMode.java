@@ -3,45 +3,33 @@ package io.bowline.raft.model;
 import java.time.Duration;
 import java.util.List;
 
-/**
- * The consistency of a read, which also determines the members that can serve it. See
- * docs/guide/client-reference.md.
- */
+/// The consistency of a read, which also determines the members that can serve it. See
+/// docs/guide/client-reference.md.
 public sealed interface ReadMode {
 
-  /**
-   * A ReadIndex read: the leader confirms its leadership with a heartbeat round started after the
-   * read arrived (thesis §6.4).
-   */
+  /// A ReadIndex read: the leader confirms its leadership with a heartbeat round started after the
+  /// read arrived (thesis §6.4).
   record Linearizable() implements ReadMode {
     private static final Linearizable INSTANCE = new Linearizable();
   }
 
-  /**
-   * A lease read: the leader skips the heartbeat round while its lease is valid (thesis §6.4.1,
-   * protocol 31).
-   */
+  /// A lease read: the leader skips the heartbeat round while its lease is valid (thesis §6.4.1,
+  /// protocol 31).
   record Lease() implements ReadMode {}
 
-  /**
-   * A follower read: any member serves it after obtaining a read index from the leader (protocol.md
-   * rule 33).
-   */
+  /// A follower read: any member serves it after obtaining a read index from the leader
+  /// (protocol.md rule 33).
   record AnyMember() implements ReadMode {}
 
-  /**
-   * A read that is served once the member has applied {@code index}; index 0 accepts any state.
-   * {@code founding} is the bootstrap ID of the group that the index came from, because an index
-   * means nothing in a group that was recreated.
-   */
+  /// A read that is served once the member has applied `index`; index 0 accepts any state.
+  /// `founding` is the bootstrap ID of the group that the index came from, because an index means
+  /// nothing in a group that was recreated.
   record AtLeast(FoundingId founding, long index) implements ReadMode {
 
-    /**
-     * Validates the arguments.
-     *
-     * @throws ConfigException if {@code founding} is null or the index is outside 0 to {@link
-     *     EntryId#MAX_NUMBER}
-     */
+    /// Validates the arguments.
+    ///
+    /// @throws ConfigException if `founding` is null or the index is outside 0 to
+    ///   [EntryId#MAX_NUMBER]
     public AtLeast {
       if (founding == null) {
         throw invalid(
@@ -54,18 +42,14 @@ public sealed interface ReadMode {
     }
   }
 
-  /**
-   * A bounded-staleness read, which sees every write acknowledged more than {@code ageNanos} before
-   * it (protocol.md rule 34).
-   */
+  /// A bounded-staleness read, which sees every write acknowledged more than `ageNanos` before it
+  /// (protocol.md rule 34).
   record AtMostOld(long ageNanos) implements ReadMode {
     private static final Duration MAX_AGE = Duration.ofDays(365);
 
-    /**
-     * Validates the age.
-     *
-     * @throws ConfigException if it is not positive or exceeds 365 days
-     */
+    /// Validates the age.
+    ///
+    /// @throws ConfigException if it is not positive or exceeds 365 days
     public AtMostOld {
       if (ageNanos <= 0 || ageNanos > MAX_AGE.toNanos()) {
         require(Duration.ofNanos(ageNanos));
@@ -84,45 +68,38 @@ public sealed interface ReadMode {
     }
   }
 
-  /** Returns whether only the leader can serve this mode. Any member can serve the others. */
+  /// Returns whether only the leader can serve this mode. Any member can serve the others.
   default boolean needsLeader() {
     return this instanceof Linearizable || this instanceof Lease;
   }
 
-  /** The default: sees every write that was acknowledged before the read began. */
+  /// The default: sees every write that was acknowledged before the read began.
   static ReadMode linearizable() {
     return Linearizable.INSTANCE;
   }
 
-  /**
-   * Returns a mode that needs no round trip between nodes and is linearizable if their clock rates
-   * differ by at most 10%. The group must have a {@link GroupSettings#leaseBoundNanos() lease
-   * bound}.
-   */
+  /// Returns a mode that needs no round trip between nodes and is linearizable if their clock rates
+  /// differ by at most 10%. The group must have a [`lease bound`][GroupSettings#leaseBoundNanos()].
   static ReadMode lease() {
     return new Lease();
   }
 
-  /** Returns a linearizable mode that any member can serve, including a learner. */
+  /// Returns a linearizable mode that any member can serve, including a learner.
   static ReadMode anyMember() {
     return new AnyMember();
   }
 
-  /**
-   * Returns a mode that sees a state at least as recent as the given outcome, for read-your-writes
-   * or monotonic reads. It needs no leader. The read is refused with {@link Refusal.NotYet} if the
-   * index is not applied by its deadline.
-   */
+  /// Returns a mode that sees a state at least as recent as the given outcome, for read-your-writes
+  /// or monotonic reads. It needs no leader. The read is refused with [Refusal.NotYet] if the index
+  /// is not applied by its deadline.
   static ReadMode atLeast(Outcome.Committed<?> seen) {
     return new AtLeast(seen.founding(), seen.index());
   }
 
-  /**
-   * Returns a mode that sees every write acknowledged more than {@code age} ago, by the serving
-   * member's clock.
-   *
-   * @throws ConfigException if the age is not positive or exceeds 365 days
-   */
+  /// Returns a mode that sees every write acknowledged more than `age` ago, by the serving member's
+  /// clock.
+  ///
+  /// @throws ConfigException if the age is not positive or exceeds 365 days
   static ReadMode atMostOld(Duration age) {
     return new AtMostOld(AtMostOld.require(age).toNanos());
   }

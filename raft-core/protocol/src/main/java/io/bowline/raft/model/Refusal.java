@@ -2,15 +2,12 @@ package io.bowline.raft.model;
 
 import java.util.Objects;
 
-/** The reason why a request was definitely not executed. */
+/// The reason why a request was definitely not executed.
 public sealed interface Refusal {
-  /** Returns whether the same call can succeed later or on another node. */
+  /// Returns whether the same call can succeed later or on another node.
   boolean retryable();
 
-  /**
-   * The named {@code limit} was reached. {@code allowed} is its value and {@code now} is the
-   * current usage.
-   */
+  /// The named `limit` was reached. `allowed` is its value and `now` is the current usage.
   record Overloaded(String limit, long allowed, long now) implements Refusal {
     @Override
     public boolean retryable() {
@@ -18,7 +15,7 @@ public sealed interface Refusal {
     }
   }
 
-  /** This node is not the leader, or is a leader that cannot serve the request yet. */
+  /// This node is not the leader, or is a leader that cannot serve the request yet.
   record NotLeader() implements Refusal {
     @Override
     public boolean retryable() {
@@ -26,7 +23,7 @@ public sealed interface Refusal {
     }
   }
 
-  /** The entry was appended, but another leader's entry was committed at its index (§5.4). */
+  /// The entry was appended, but another leader's entry was committed at its index (§5.4).
   record Overwritten() implements Refusal {
     @Override
     public boolean retryable() {
@@ -34,10 +31,8 @@ public sealed interface Refusal {
     }
   }
 
-  /**
-   * The disk has no space for the log or the database (durability.md rule D-e). Writes resume when
-   * space is freed.
-   */
+  /// The disk has no space for the log or the database (durability.md rule D-e). Writes resume when
+  /// space is freed.
   record DiskFull(String detail) implements Refusal {
     @Override
     public boolean retryable() {
@@ -45,7 +40,7 @@ public sealed interface Refusal {
     }
   }
 
-  /** The deadline passed, and the request is known to have had no effect. */
+  /// The deadline passed, and the request is known to have had no effect.
   record TimedOut(String detail) implements Refusal {
     @Override
     public boolean retryable() {
@@ -53,10 +48,8 @@ public sealed interface Refusal {
     }
   }
 
-  /**
-   * The request waited for log index {@code index} to be applied, but only {@code applied} had been
-   * reached by its deadline.
-   */
+  /// The request waited for log index `index` to be applied, but only `applied` had been reached by
+  /// its deadline.
   record NotYet(long index, long applied) implements Refusal {
     @Override
     public boolean retryable() {
@@ -64,11 +57,9 @@ public sealed interface Refusal {
     }
   }
 
-  /**
-   * This member could not serve the read, because for an election timeout no leader told it the
-   * current commit index, or its state machine was busy, or reads have piled up while it is not
-   * serving. Try another member.
-   */
+  /// This member could not serve the read, because for an election timeout no leader told it the
+  /// current commit index, or its state machine was busy, or reads have piled up while it is not
+  /// serving. Try another member.
   record Unconfirmed(String detail) implements Refusal {
     @Override
     public boolean retryable() {
@@ -76,7 +67,7 @@ public sealed interface Refusal {
     }
   }
 
-  /** The session no longer exists, and no earlier attempt of this command can have been applied. */
+  /// The session no longer exists, and no earlier attempt of this command can have been applied.
   record SessionExpired(long session) implements Refusal {
     @Override
     public boolean retryable() {
@@ -84,10 +75,8 @@ public sealed interface Refusal {
     }
   }
 
-  /**
-   * This node has not completed bootstrap. {@code detail} lists the members that it is waiting for
-   * (identity.md rule 6).
-   */
+  /// This node has not completed bootstrap. `detail` lists the members that it is waiting for
+  /// (identity.md rule 6).
   record NotFounded(String detail) implements Refusal {
     @Override
     public boolean retryable() {
@@ -95,7 +84,7 @@ public sealed interface Refusal {
     }
   }
 
-  /** The node is closed, halted or never served this group. */
+  /// The node is closed, halted or never served this group.
   record Closed(String detail) implements Refusal {
     @Override
     public boolean retryable() {
@@ -103,7 +92,7 @@ public sealed interface Refusal {
     }
   }
 
-  /** The node does not currently serve this group. Another node may. */
+  /// The node does not currently serve this group. Another node may.
   record NotServed(String detail) implements Refusal {
     @Override
     public boolean retryable() {
@@ -111,14 +100,12 @@ public sealed interface Refusal {
     }
   }
 
-  /**
-   * The bootstrap ID differs: the group was recreated under the same name, so the caller's earlier
-   * results do not apply to it. Investigate before opening a new client, which would accept the new
-   * group.
-   *
-   * @param asked the bootstrap ID that the caller expected
-   * @param here the bootstrap ID of the responding node
-   */
+  /// The bootstrap ID differs: the group was recreated under the same name, so the caller's earlier
+  /// results do not apply to it. Investigate before opening a new client, which would accept the
+  /// new group.
+  ///
+  /// @param asked the bootstrap ID that the caller expected
+  /// @param here the bootstrap ID of the responding node
   record OtherFounding(FoundingId asked, FoundingId here) implements Refusal {
     @Override
     public boolean retryable() {
@@ -126,44 +113,36 @@ public sealed interface Refusal {
     }
   }
 
-  /**
-   * The request is invalid, for example because a codec or query threw, the command is too large,
-   * or its handler threw a {@link Rejection}. Two refusals are equal if their details are.
-   *
-   * @param detail the reason, for people
-   * @param kind the reason, for programs
-   */
+  /// The request is invalid, for example because a codec or query threw, the command is too large,
+  /// or its handler threw a [Rejection]. Two refusals are equal if their details are.
+  ///
+  /// @param detail the reason, for people
+  /// @param kind the reason, for programs
   record Invalid(String detail, Kind kind) implements Refusal {
-    /** Tells a caller's mistake from a bug and from a broken deployment. */
+    /// Tells a caller's mistake from a bug and from a broken deployment.
     public enum Kind {
-      /** The command's handler threw a {@link Rejection}, whose reason is the detail. */
+      /// The command's handler threw a [Rejection], whose reason is the detail.
       REJECTED,
 
-      /** The command's handler has a bug: it threw another exception, or exceeded a limit. */
+      /// The command's handler has a bug: it threw another exception, or exceeded a limit.
       HANDLER_FAILED,
 
-      /**
-       * No command's handler ran, for example because the command is unknown or the caller is
-       * denied. An invalid query always has this kind, even if it threw a {@link Rejection}.
-       */
+      /// No command's handler ran, for example because the command is unknown or the caller is
+      /// denied. An invalid query always has this kind, even if it threw a [Rejection].
       REFUSED
     }
 
-    /**
-     * Creates a refusal of the kind {@link Kind#REFUSED}.
-     *
-     * @param detail the reason, for people
-     */
+    /// Creates a refusal of the kind [Kind#REFUSED].
+    ///
+    /// @param detail the reason, for people
     public Invalid(String detail) {
       this(detail, Kind.REFUSED);
     }
 
-    /**
-     * Returns the refusal for a committed reply that is a rejection.
-     *
-     * @param reason the {@linkplain Reply#rejection reply's reason}
-     * @return a refusal of the kind {@link Kind#REJECTED} or {@link Kind#HANDLER_FAILED}
-     */
+    /// Returns the refusal for a committed reply that is a rejection.
+    ///
+    /// @param reason the [reply's reason][Reply#rejection]
+    /// @return a refusal of the kind [Kind#REJECTED] or [Kind#HANDLER_FAILED]
     public static Invalid ofRejection(String reason) {
       return new Invalid(
           reason, Reply.isHandlerFailure(reason) ? Kind.HANDLER_FAILED : Kind.REJECTED);

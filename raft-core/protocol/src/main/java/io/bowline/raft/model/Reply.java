@@ -12,29 +12,24 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 
-/**
- * The reply to a {@link Command}, together with its {@link CommandType}. A caller that passes a
- * type and a request receives the value itself. No caller receives a {@linkplain #rejection
- * rejection} as a reply, because its call ends as {@link Outcome.NotCommitted}. Immutable if the
- * value is.
- */
+/// The reply to a [Command], together with its [CommandType]. A caller that passes a type and a
+/// request receives the value itself. No caller receives a [rejection][#rejection] as a reply,
+/// because its call ends as [Outcome.NotCommitted]. Immutable if the value is.
 public final class Reply {
   private static final Reply TICK = CommandType.TICK.reply(true);
 
-  /** Must never change, because all replicas must cache the same bytes. */
+  /// Must never change, because all replicas must cache the same bytes.
   private static final int MAX_REASON_BYTES = 1_024;
 
-  /**
-   * The reasons with which a {@code RocksService} rejects the command of a faulty handler. Sessions
-   * store them, so they never change, and a reply needs no flag that an older node would lack.
-   */
+  /// The reasons with which a `RocksService` rejects the command of a faulty handler. Sessions
+  /// store them, so they never change, and a reply needs no flag that an older node would lack.
   private static final Pattern HANDLER_FAILURE =
       Pattern.compile(
           "the handler threw an exception; see the server's log"
               + "|the (writes exceed maxWriteBytes|reads exceed maxReadBytes)=\\d+:"
               + " split the work into several commands");
 
-  /** The value of a rejection. */
+  /// The value of a rejection.
   private record Rejected(String reason) {
     @Override
     public String toString() {
@@ -50,7 +45,7 @@ public final class Reply {
     this.value = value;
   }
 
-  /** Cuts the reason between two characters, so that the reply equals its decoded copy. */
+  /// Cuts the reason between two characters, so that the reply equals its decoded copy.
   static Reply rejecting(CommandType<?, ?> type, String reason) {
     ByteBuffer bytes = ByteBuffer.allocate(MAX_REASON_BYTES);
     UTF_8
@@ -60,12 +55,12 @@ public final class Reply {
     return new Reply(type, new Rejected(Codec.utf8().decode(bytes.flip())));
   }
 
-  /** Returns the reply to {@link Command#tick}. */
+  /// Returns the reply to [Command#tick].
   public static Reply tick() {
     return TICK;
   }
 
-  /** Returns a codec that encodes any reply, and decodes those of the given types and the tick. */
+  /// Returns a codec that encodes any reply, and decodes those of the given types and the tick.
   public static Codec<Reply> codec(Collection<? extends CommandType<?, ?>> types) {
     Function<ByteBuffer, CommandType<?, ?>> finder =
         CommandType.finder(NameHeader.COMMAND_REPLY, types);
@@ -79,10 +74,8 @@ public final class Reply {
                 .orElseGet(() -> finder.apply(bytes).decodeReply(bytes)));
   }
 
-  /**
-   * Returns the reason if the bytes encode a rejection, which {@link CommandType#replies} cannot
-   * decode. Does not move the buffer's position.
-   */
+  /// Returns the reason if the bytes encode a rejection, which [CommandType#replies] cannot decode.
+  /// Does not move the buffer's position.
   public static Optional<String> rejectionIn(ByteBuffer encoded) {
     return NameHeader.COMMAND_REJECTION.bodyIn(encoded).map(Codec.utf8()::decode);
   }
@@ -95,22 +88,20 @@ public final class Reply {
         : own.replies().encode(value(own));
   }
 
-  /** Returns the type of the command. */
+  /// Returns the type of the command.
   public CommandType<?, ?> type() {
     return type;
   }
 
-  /** Returns the reason if the command was {@linkplain Rejection rejected}, and so has no value. */
+  /// Returns the reason if the command was [rejected][Rejection], and so has no value.
   public Optional<String> rejection() {
     return value instanceof Rejected rejected ? Optional.of(rejected.reason()) : Optional.empty();
   }
 
-  /**
-   * Returns the refusal that a call reports instead of this reply.
-   *
-   * @return empty unless the command was rejected. The {@linkplain Refusal.Invalid#kind kind} tells
-   *     a handler's {@link Rejection} from its bug
-   */
+  /// Returns the refusal that a call reports instead of this reply.
+  ///
+  /// @return empty unless the command was rejected. The [kind][Refusal.Invalid#kind] tells a
+  ///   handler's [Rejection] from its bug
   public Optional<Refusal.Invalid> refusal() {
     return rejection().map(Refusal.Invalid::ofRejection);
   }
@@ -119,12 +110,10 @@ public final class Reply {
     return HANDLER_FAILURE.matcher(reason).matches();
   }
 
-  /**
-   * Returns the value.
-   *
-   * @throws IllegalArgumentException if this is the reply to another type of command
-   * @throws IllegalStateException if the command was rejected
-   */
+  /// Returns the value.
+  ///
+  /// @throws IllegalArgumentException if this is the reply to another type of command
+  /// @throws IllegalStateException if the command was rejected
   @SuppressWarnings("unchecked") // Callers must use one pair of types for each command name.
   public <A> A value(CommandType<?, A> expected) {
     if (!type.name().equals(expected.name())) {

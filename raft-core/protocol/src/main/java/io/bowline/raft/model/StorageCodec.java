@@ -6,14 +6,12 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Implements {@link Codec#withStorageFallback} and {@link Codec#withReplyFallback}.
- *
- * <p>A mock or a generated wrapper may answer {@link Codec#forStorage} with null, an exception or
- * the codec that it wraps. The variant therefore never encodes, and is requested only after the
- * codec itself has refused the bytes. Replicas of earlier releases, which use only the codec, then
- * also agree on every value that they can read.
- */
+/// Implements [Codec#withStorageFallback] and [Codec#withReplyFallback].
+///
+/// A mock or a generated wrapper may answer [Codec#forStorage] with null, an exception or the codec
+/// that it wraps. The variant therefore never encodes, and is requested only after the codec itself
+/// has refused the bytes. Replicas of earlier releases, which use only the codec, then also agree
+/// on every value that they can read.
 record StorageCodec<T>(Codec<T> codec, List<UnaryOperator<Codec<T>>> variants) implements Codec<T> {
   StorageCodec {
     // Every table and every reply is declared through this class.
@@ -43,7 +41,7 @@ record StorageCodec<T>(Codec<T> codec, List<UnaryOperator<Codec<T>>> variants) i
     }
   }
 
-  /** A node wraps its reply codec, and then passes it to its client. */
+  /// A node wraps its reply codec, and then passes it to its client.
   @Override
   public Codec<T> forReplies() {
     return Codec.withReplyFallback(codec);

@@ -7,11 +7,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/**
- * Consecutive encoded log entries ("frames") that share one byte array. {@code offsets} holds the
- * byte offset of each frame and the end of the last. This batch covers the frames numbered {@code
- * from} (inclusive) to {@code to} (exclusive).
- */
+/// Consecutive encoded log entries ("frames") that share one byte array. `offsets` holds the byte
+/// offset of each frame and the end of the last. This batch covers the frames numbered `from`
+/// (inclusive) to `to` (exclusive).
 final class ArrayEntryBatch {
   final byte[] bytes;
   final int[] offsets;
@@ -19,7 +17,7 @@ final class ArrayEntryBatch {
   final int to;
   final long firstIndex;
 
-  /** Whether these frames may include a membership entry. */
+  /// Whether these frames may include a membership entry.
   final boolean memberships;
 
   ArrayEntryBatch(
@@ -32,7 +30,7 @@ final class ArrayEntryBatch {
     this.memberships = memberships;
   }
 
-  /** Validates and indexes the frames in a non-empty byte range. */
+  /// Validates and indexes the frames in a non-empty byte range.
   static ArrayEntryBatch decode(byte[] bytes, int from, int to) throws CorruptFrameException {
     CRC32C crc = new CRC32C();
     int[] offsets = new int[countFrames(bytes, from, to) + 1];
@@ -51,7 +49,7 @@ final class ArrayEntryBatch {
     return new ArrayEntryBatch(bytes, offsets, 0, frames, Frame.index(bytes, from), memberships);
   }
 
-  /** Counts frames by their unvalidated lengths. The result is exact if all frames are valid. */
+  /// Counts frames by their unvalidated lengths. The result is exact if all frames are valid.
   private static int countFrames(byte[] bytes, int from, int to) {
     int frames = 0;
     for (long at = from; at + Frame.HEADER_BYTES <= to; frames++) {
@@ -113,7 +111,7 @@ final class ArrayEntryBatch {
     return offsets[from + (int) (index - firstIndex)];
   }
 
-  /** Returns the log index after the last entry. */
+  /// Returns the log index after the last entry.
   long endIndex() {
     return firstIndex + count();
   }
@@ -134,17 +132,15 @@ final class ArrayEntryBatch {
     return Frame.time(bytes, offsets[to - 1]);
   }
 
-  /**
-   * Returns a view of the entries from {@code first} (inclusive) to {@code end} (exclusive), which
-   * must be in this batch.
-   */
+  /// Returns a view of the entries from `first` (inclusive) to `end` (exclusive), which must be in
+  /// this batch.
   ArrayEntryBatch range(long first, long end) {
     int shift = from - (int) firstIndex;
     return new ArrayEntryBatch(
         bytes, offsets, (int) first + shift, (int) end + shift, first, memberships);
   }
 
-  /** Copies the frames into a new array. */
+  /// Copies the frames into a new array.
   ArrayEntryBatch copy() {
     int[] own = new int[count() + 1];
     for (int i = 0; i < own.length; i++) {
@@ -154,7 +150,7 @@ final class ArrayEntryBatch {
     return new ArrayEntryBatch(frames, own, 0, count(), firstIndex, memberships);
   }
 
-  /** Appends this batch's membership entries to {@code found}. */
+  /// Appends this batch's membership entries to `found`.
   void addMemberships(List<EntryBatch.MembershipAt> found) {
     for (int i = from; memberships && i < to; i++) {
       int at = offsets[i];
@@ -165,7 +161,7 @@ final class ArrayEntryBatch {
     }
   }
 
-  /** A read-only view of the payload of the frame at that offset. */
+  /// A read-only view of the payload of the frame at that offset.
   static ByteBuffer payload(byte[] bytes, int at) {
     return ByteBuffer.wrap(bytes, at + Frame.HEADER_BYTES, Frame.payloadLength(bytes, at))
         .slice()

@@ -10,15 +10,13 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An immutable sequence of consecutive log entries, encoded as the {@link Frame}s used on the wire
- * and on disk. Slicing and joining share the backing arrays without copying.
- */
+/// An immutable sequence of consecutive log entries, encoded as the [Frame]s used on the wire and
+/// on disk. Slicing and joining share the backing arrays without copying.
 public final class EntryBatch {
-  /** The empty batch. */
+  /// The empty batch.
   public static final EntryBatch EMPTY = new EntryBatch(new ArrayEntryBatch[0]);
 
-  /** A membership, and the entry that holds it. */
+  /// A membership, and the entry that holds it.
   public record MembershipAt(EntryId id, Membership membership) {}
 
   private final ArrayEntryBatch[] slices;
@@ -39,12 +37,10 @@ public final class EntryBatch {
     this.byteLength = bytes;
   }
 
-  /**
-   * Decodes frames from a peer or from disk. Validates headers, payloads, and the order of indexes,
-   * terms and times. The array is not copied and must not be modified afterwards.
-   *
-   * @throws CorruptFrameException if validation fails
-   */
+  /// Decodes frames from a peer or from disk. Validates headers, payloads, and the order of
+  /// indexes, terms and times. The array is not copied and must not be modified afterwards.
+  ///
+  /// @throws CorruptFrameException if validation fails
   public static EntryBatch decode(byte[] bytes, int from, int to) throws CorruptFrameException {
     if (from == to) {
       return EMPTY;
@@ -52,7 +48,7 @@ public final class EntryBatch {
     return new EntryBatch(new ArrayEntryBatch[] {ArrayEntryBatch.decode(bytes, from, to)});
   }
 
-  /** Joins batches whose indexes follow one another. */
+  /// Joins batches whose indexes follow one another.
   public static EntryBatch join(List<EntryBatch> batches) {
     if (batches.size() == 1) {
       return batches.getFirst();
@@ -74,22 +70,22 @@ public final class EntryBatch {
     return all.isEmpty() ? EMPTY : new EntryBatch(all.toArray(new ArrayEntryBatch[0]));
   }
 
-  /** Returns the number of entries. */
+  /// Returns the number of entries.
   public int count() {
     return count;
   }
 
-  /** Returns whether the batch has no entries. */
+  /// Returns whether the batch has no entries.
   public boolean isEmpty() {
     return count == 0;
   }
 
-  /** Returns the total size in bytes, including frame headers. */
+  /// Returns the total size in bytes, including frame headers.
   public long byteLength() {
     return byteLength;
   }
 
-  /** Index of the first entry; the batch must not be empty. */
+  /// Index of the first entry; the batch must not be empty.
   public long firstIndex() {
     if (count == 0) {
       throw new ArrayIndexOutOfBoundsException("an empty batch has no first index");
@@ -97,43 +93,37 @@ public final class EntryBatch {
     return firstIndex;
   }
 
-  /** Index of the last entry; the batch must not be empty. */
+  /// Index of the last entry; the batch must not be empty.
   public long lastIndex() {
     return firstIndex() + count - 1;
   }
 
-  /** The last entry; the batch must not be empty. */
+  /// The last entry; the batch must not be empty.
   public EntryId last() {
     return new EntryId(lastIndex(), termAt(lastIndex()));
   }
 
-  /** The term of an entry in this batch. */
+  /// The term of an entry in this batch.
   public long termAt(long index) {
     ArrayEntryBatch slice = sliceOf(index);
     return Frame.term(slice.bytes, slice.offset(index));
   }
 
-  /**
-   * Returns the leader-assigned timestamp (replicated time) of an entry in this batch, in
-   * nanoseconds.
-   */
+  /// Returns the leader-assigned timestamp (replicated time) of an entry in this batch, in
+  /// nanoseconds.
   public long timeAt(long index) {
     ArrayEntryBatch slice = sliceOf(index);
     return Frame.time(slice.bytes, slice.offset(index));
   }
 
-  /**
-   * Returns the leader-assigned timestamp of the last entry, in nanoseconds. The batch must not be
-   * empty.
-   */
+  /// Returns the leader-assigned timestamp of the last entry, in nanoseconds. The batch must not be
+  /// empty.
   public long lastTime() {
     return slices[slices.length - 1].lastTime();
   }
 
-  /**
-   * Returns whether terms and times never decrease. Checks only the boundaries between backing
-   * arrays, because building or decoding guarantees the order within each.
-   */
+  /// Returns whether terms and times never decrease. Checks only the boundaries between backing
+  /// arrays, because building or decoding guarantees the order within each.
   public boolean isOrdered() {
     for (int i = 1; i < slices.length; i++) {
       ArrayEntryBatch before = slices[i - 1];
@@ -145,9 +135,7 @@ public final class EntryBatch {
     return true;
   }
 
-  /**
-   * Returns the encoded size in bytes of the entry at the given log index, including its header.
-   */
+  /// Returns the encoded size in bytes of the entry at the given log index, including its header.
   public int frameBytes(long index) {
     ArrayEntryBatch slice = sliceOf(index);
     return slice.offsets[slice.from + (int) (index - slice.firstIndex) + 1] - slice.offset(index);
@@ -163,7 +151,7 @@ public final class EntryBatch {
     throw new IndexOutOfBoundsException("no entry " + index + " in " + this);
   }
 
-  /** Returns the runs of entries with the same term, oldest first. */
+  /// Returns the runs of entries with the same term, oldest first.
   @SuppressWarnings("MixedMutabilityReturnType") // callers only read the list
   public List<TermRun> termRuns() {
     if (count > 0 && termAt(firstIndex()) == termAt(lastIndex())) {
@@ -191,7 +179,7 @@ public final class EntryBatch {
     return runs;
   }
 
-  /** Returns the membership entries in this batch, oldest first. */
+  /// Returns the membership entries in this batch, oldest first.
   public List<MembershipAt> memberships() {
     List<MembershipAt> found = List.of();
     for (ArrayEntryBatch slice : slices) {
@@ -203,7 +191,7 @@ public final class EntryBatch {
     return found;
   }
 
-  /** Returns the entries {@code first} to {@code last}, inclusive, which must be in this batch. */
+  /// Returns the entries `first` to `last`, inclusive, which must be in this batch.
   public EntryBatch range(long first, long last) {
     if (count > 0 && first == firstIndex() && last == lastIndex()) {
       return this;
@@ -225,13 +213,13 @@ public final class EntryBatch {
     return new EntryBatch(cut.toArray(new ArrayEntryBatch[0]));
   }
 
-  /** Returns a copy that does not keep the original, possibly larger, arrays in memory. */
+  /// Returns a copy that does not keep the original, possibly larger, arrays in memory.
   public EntryBatch copy() {
     return new EntryBatch(
         Stream.of(slices).map(ArrayEntryBatch::copy).toArray(ArrayEntryBatch[]::new));
   }
 
-  /** As many entries from {@code first} on as fit into {@code maxBytes}, but at least one. */
+  /// As many entries from `first` on as fit into `maxBytes`, but at least one.
   public EntryBatch cut(long first, long maxBytes) {
     long bytes = 0;
     long index = first;
@@ -245,34 +233,32 @@ public final class EntryBatch {
     return range(first, index - 1);
   }
 
-  /** Returns the number of separate byte array ranges in which this batch's entries are stored. */
+  /// Returns the number of separate byte array ranges in which this batch's entries are stored.
   public int sliceCount() {
     return slices.length;
   }
 
-  /**
-   * Returns a read-only view of the encoded entries in the i-th of this batch's byte array ranges,
-   * without copying.
-   */
+  /// Returns a read-only view of the encoded entries in the i-th of this batch's byte array ranges,
+  /// without copying.
   public ByteBuffer slice(int i) {
     ArrayEntryBatch slice = slices[i];
     return ByteBuffer.wrap(slice.bytes, slice.start(), slice.end() - slice.start())
         .asReadOnlyBuffer();
   }
 
-  /** Writes the encoded frames to the sink in order, one call per slice, without copying. */
+  /// Writes the encoded frames to the sink in order, one call per slice, without copying.
   public <X extends Exception> void writeTo(Payload.Sink<X> sink) throws X {
     for (ArrayEntryBatch slice : slices) {
       sink.write(slice.bytes, slice.start(), slice.end() - slice.start());
     }
   }
 
-  /** A cursor before the first entry. */
+  /// A cursor before the first entry.
   public Cursor cursor() {
     return new Cursor(slices);
   }
 
-  /** Iterates over entries without allocating per entry. Not thread-safe. */
+  /// Iterates over entries without allocating per entry. Not thread-safe.
   public static final class Cursor {
     private final ArrayEntryBatch[] slices;
     private int slice;
@@ -285,7 +271,7 @@ public final class EntryBatch {
       this.frame = slices.length == 0 ? 0 : slices[0].from;
     }
 
-    /** Moves to the next entry; false at the end. */
+    /// Moves to the next entry; false at the end.
     public boolean next() {
       while (slice < slices.length) {
         ArrayEntryBatch s = slices[slice];
@@ -307,36 +293,34 @@ public final class EntryBatch {
       return bytes;
     }
 
-    /** This entry's index. */
+    /// This entry's index.
     public long index() {
       return Frame.index(bytes(), at);
     }
 
-    /** This entry's term. */
+    /// This entry's term.
     public long term() {
       return Frame.term(bytes(), at);
     }
 
-    /** Returns this entry's leader-assigned timestamp (replicated time), in nanoseconds. */
+    /// Returns this entry's leader-assigned timestamp (replicated time), in nanoseconds.
     public long time() {
       return Frame.time(bytes(), at);
     }
 
-    /** Returns this entry's type. */
+    /// Returns this entry's type.
     public EntryType type() {
       return EntryType.of(Frame.typeCode(bytes(), at));
     }
 
-    /** Returns a read-only view of this entry's payload. */
+    /// Returns a read-only view of this entry's payload.
     public ByteBuffer payload() {
       return ArrayEntryBatch.payload(bytes(), at);
     }
 
-    /**
-     * Reads a little-endian long at a byte offset within this entry's payload, without allocating.
-     *
-     * @throws IndexOutOfBoundsException if the eight bytes are not all within the payload
-     */
+    /// Reads a little-endian long at a byte offset within this entry's payload, without allocating.
+    ///
+    /// @throws IndexOutOfBoundsException if the eight bytes are not all within the payload
     public long payloadLong(int offset) {
       return Frame.payloadLong(bytes(), at, offset);
     }
@@ -351,17 +335,13 @@ public final class EntryBatch {
     return "[" + firstIndex() + ".." + last + ", " + byteLength + " bytes]";
   }
 
-  /**
-   * Returns a builder for exactly {@code count} entries whose payloads total {@code payloadBytes}.
-   */
+  /// Returns a builder for exactly `count` entries whose payloads total `payloadBytes`.
   public static Builder builder(EntryId first, int count, long payloadBytes, long time) {
     return new Builder(first, count, payloadBytes, time);
   }
 
-  /**
-   * Builds a batch by encoding entries with the same term and timestamp into one array. The same
-   * bytes are later written to disk and sent to followers. Not thread-safe.
-   */
+  /// Builds a batch by encoding entries with the same term and timestamp into one array. The same
+  /// bytes are later written to disk and sent to followers. Not thread-safe.
   public static final class Builder {
     private final byte[] bytes;
     private final int[] offsets;
@@ -379,18 +359,18 @@ public final class EntryBatch {
       this.bytes = new byte[Math.toIntExact(payloadBytes + (long) count * Frame.HEADER_BYTES)];
     }
 
-    /** Adds an entry whose payload is that array. */
+    /// Adds an entry whose payload is that array.
     public Builder add(EntryType type, byte[] payload) {
       return add(type, Payload.of(payload));
     }
 
-    /** Adds an entry with that payload. */
+    /// Adds an entry with that payload.
     public Builder add(EntryType type, Payload payload) {
       put(payload, at + Frame.HEADER_BYTES);
       return seal(type, payload.length());
     }
 
-    /** Adds an entry whose payload is the session header followed by the command. */
+    /// Adds an entry whose payload is the session header followed by the command.
     public Builder add(EntryType type, SessionHeader header, Payload command) {
       int start = at + Frame.HEADER_BYTES;
       header.encode(ByteBuffer.wrap(bytes, start, SessionHeader.BYTES));
@@ -412,7 +392,7 @@ public final class EntryBatch {
       return this;
     }
 
-    /** Returns the batch. The builder must not be reused. */
+    /// Returns the batch. The builder must not be reused.
     public EntryBatch build() {
       if (frames != offsets.length - 1 || at != bytes.length) {
         throw new IllegalStateException(

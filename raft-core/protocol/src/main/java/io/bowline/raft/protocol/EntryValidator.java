@@ -6,14 +6,12 @@ import io.bowline.raft.model.NewerFormatException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Validates the contents of an entry whose checksums match. A checksum proves only that the bytes
- * are unchanged. Entries are validated on arrival, so that later stages can always decode them.
- */
+/// Validates the contents of an entry whose checksums match. A checksum proves only that the bytes
+/// are unchanged. Entries are validated on arrival, so that later stages can always decode them.
 final class EntryValidator {
   private EntryValidator() {}
 
-  /** Returns why the frame at the offset is invalid, or null if it is valid. */
+  /// Returns why the frame at the offset is invalid, or null if it is valid.
   static @Nullable String problem(byte[] bytes, int at) {
     if (Frame.flags(bytes, at) != 0 || Frame.reserved(bytes, at) != 0) {
       String what =
@@ -45,10 +43,8 @@ final class EntryValidator {
     return number >= 0 && number <= EntryId.MAX_NUMBER;
   }
 
-  /**
-   * Validates the payload. Allocates nothing for commands, because it runs for every entry on every
-   * replica.
-   */
+  /// Validates the payload. Allocates nothing for commands, because it runs for every entry on
+  /// every replica.
   private static @Nullable String problem(EntryType type, byte[] bytes, int at) {
     int length = Frame.payloadLength(bytes, at);
     return switch (type) {
@@ -68,7 +64,7 @@ final class EntryValidator {
     };
   }
 
-  /** Throws {@link IllegalArgumentException} if the payload cannot be decoded. */
+  /// Throws [IllegalArgumentException] if the payload cannot be decoded.
   private static @Nullable String checkSessionOpen(byte[] bytes, int at) {
     var _ = SessionOpening.decode(payload(bytes, at));
     return null;
@@ -78,10 +74,8 @@ final class EntryValidator {
     return ByteBuffer.wrap(bytes, at + Frame.HEADER_BYTES, Frame.payloadLength(bytes, at)).slice();
   }
 
-  /**
-   * Checks that a membership entry's payload is exactly what encoding that membership would
-   * produce. Throws {@link IllegalArgumentException} if the payload cannot be decoded.
-   */
+  /// Checks that a membership entry's payload is exactly what encoding that membership would
+  /// produce. Throws [IllegalArgumentException] if the payload cannot be decoded.
   private static @Nullable String checkMembership(byte[] bytes, int at) {
     ByteBuffer payload = payload(bytes, at);
     ByteBuffer again = ByteBuffer.wrap(Membership.decode(payload).encode());

@@ -4,17 +4,15 @@ import io.bowline.raft.model.Payload;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/**
- * The payload of the entry that opens a session.
- *
- * @param name the client's identity from its certificate or token, in printable ASCII; empty if the
- *     client is unauthenticated
- */
+/// The payload of the entry that opens a session.
+///
+/// @param name the client's identity from its certificate or token, in printable ASCII; empty if
+///   the client is unauthenticated
 public record SessionOpening(SessionKey key, String name) {
-  /** The maximum length of a client name. */
+  /// The maximum length of a client name.
   public static final int MAX_NAME_BYTES = 127;
 
-  /** Throws {@link IllegalArgumentException} if the name is invalid. */
+  /// Throws [IllegalArgumentException] if the name is invalid.
   public SessionOpening {
     if (!isName(name)) {
       throw new IllegalArgumentException(
@@ -24,22 +22,19 @@ public record SessionOpening(SessionKey key, String name) {
     }
   }
 
-  /** Returns whether the text is printable ASCII of at most {@link #MAX_NAME_BYTES} characters. */
+  /// Returns whether the text is printable ASCII of at most [#MAX_NAME_BYTES] characters.
   public static boolean isName(String text) {
     return text.length() <= MAX_NAME_BYTES && text.chars().allMatch(c -> c >= ' ' && c <= '~');
   }
 
-  /** Encodes the key followed by the name. */
+  /// Encodes the key followed by the name.
   public Payload payload() {
     ByteBuffer out = ByteBuffer.allocate(SessionKey.BYTES + name.length());
     key.encode(out);
     return Payload.of(out.put(name.getBytes(StandardCharsets.US_ASCII)).array());
   }
 
-  /**
-   * Decodes the output of {@link #payload}. Throws {@link IllegalArgumentException} if it is
-   * malformed.
-   */
+  /// Decodes the output of [#payload]. Throws [IllegalArgumentException] if it is malformed.
   public static SessionOpening decode(ByteBuffer payload) {
     ByteBuffer in = payload.slice();
     int keyBytes = Math.min(in.remaining(), SessionKey.BYTES);

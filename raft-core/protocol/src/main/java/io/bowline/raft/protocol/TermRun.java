@@ -1,4 +1,4 @@
 package io.bowline.raft.protocol;
 
-/** The entries {@code first} to {@code last}, all of one term. */
+/// The entries `first` to `last`, all of one term.
 public record TermRun(long term, long first, long last) {}

@@ -1,8 +1,6 @@
-/**
- * The service provider interface for sending and receiving messages. A transport sends without
- * blocking and delivers events on its own threads. Depends only on {@code model} and {@code
- * protocol}. Start with {@code Transport}.
- */
+/// The service provider interface for sending and receiving messages. A transport sends without
+/// blocking and delivers events on its own threads. Depends only on `model` and `protocol`. Start
+/// with `Transport`.
 @NullMarked
 package io.bowline.raft.transport;
 

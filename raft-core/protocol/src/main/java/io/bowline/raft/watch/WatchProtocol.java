@@ -12,35 +12,31 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Encodes the requests, replies and notices of watches (docs/design/wire-protocol.md).
- *
- * <p>A request looks like a typed query whose name no application can use, so a node without
- * watches refuses it like any unknown query. Topics travel as UTF-16, because a truncated topic may
- * end within a surrogate pair and must come back unchanged. A topic is a length (2 bytes) and at
- * most 256 characters.
- *
- * <ul>
- *   <li>Request: the header of a typed query named {@code $watch}, the remaining wait in ns (8),
- *       the topic, and the application's typed query.
- *   <li>Reply, if ready or if the wait is 0: the application's typed reply.
- *   <li>Reply otherwise: the reply header of {@code $watch} alone, which means that the node has
- *       registered the topic for this stream.
- *   <li>Notice: a {@code done} with ID 0 and index 0, holding a topic, or nothing for all topics.
- *       The topic may be followed by an {@link Answer}: its index (8), the length of the query (2),
- *       the query and the reply.
- * </ul>
- */
+/// Encodes the requests, replies and notices of watches (docs/design/wire-protocol.md).
+///
+/// A request looks like a typed query whose name no application can use, so a node without watches
+/// refuses it like any unknown query. Topics travel as UTF-16, because a truncated topic may end
+/// within a surrogate pair and must come back unchanged. A topic is a length (2 bytes) and at most
+/// 256 characters.
+///
+/// - Request: the header of a typed query named `$watch`, the remaining wait in ns (8), the topic,
+///   and the application's typed query.
+/// - Reply, if ready or if the wait is 0: the application's typed reply.
+/// - Reply otherwise: the reply header of `$watch` alone, which means that the node has registered
+///   the topic for this stream.
+/// - Notice: a `done` with ID 0 and index 0, holding a topic, or nothing for all topics. The topic
+///   may be followed by an [Answer]: its index (8), the length of the query (2), the query and the
+///   reply.
 public final class WatchProtocol {
   public static final Duration MAX_WAIT = Duration.ofMinutes(5);
 
-  /** The most watches of one client, or of all local callers of one node. */
+  /// The most watches of one client, or of all local callers of one node.
   public static final int MAX_WATCHES_PER_CALLER = 16_384;
 
-  /** The name of the limit in an {@code Overloaded} refusal. */
+  /// The name of the limit in an `Overloaded` refusal.
   public static final String LIMIT_NAME = "watches";
 
-  /** The wait that ends a registration. */
+  /// The wait that ends a registration.
   public static final long RELEASE_WAIT_NANOS = 1;
 
   static final int MAX_TOPIC_CHARS = 256;
@@ -48,22 +44,20 @@ public final class WatchProtocol {
   private static final String QUERY_NAME = "$watch";
   private static final Payload REQUEST_HEADER = header(0xFF425151);
 
-  /** The reply that says that the query is not ready and the node has registered the topic. */
+  /// The reply that says that the query is not ready and the node has registered the topic.
   public static final Payload REGISTERED = header(0xFF425141);
 
-  /** The notice that ends all registrations of a connection. */
+  /// The notice that ends all registrations of a connection.
   public static final ClientReply NOTICE_FOR_ALL = new ClientReply.Done(0, 0, Payload.EMPTY);
 
-  /**
-   * A decoded request.
-   *
-   * @param waitNanos how long to keep the registration; 0 asks for the reply even if it is not
-   *     ready
-   * @param query the encoded typed query
-   */
+  /// A decoded request.
+  ///
+  /// @param waitNanos how long to keep the registration; 0 asks for the reply even if it is not
+  ///   ready
+  /// @param query the encoded typed query
   public record Request(long waitNanos, String topic, Payload query) {}
 
-  /** The ready reply to a typed query, at a log index. */
+  /// The ready reply to a typed query, at a log index.
   public record Answer(Payload query, long index, Payload reply) {}
 
   private WatchProtocol() {}
@@ -74,7 +68,7 @@ public final class WatchProtocol {
     return Payload.of(out.putInt(magic).put((byte) name.length).put(name).array());
   }
 
-  /** Validates the arguments of an {@code await} call. */
+  /// Validates the arguments of an `await` call.
   public static void checkArguments(QueryType<?, ?> type, Duration maxWait) {
     Problems problems = new Problems("await");
     checkCanWait(type, problems);
@@ -87,7 +81,7 @@ public final class WatchProtocol {
         type.waiting().isPresent(), "%s cannot wait: declare it with QueryType.waitingOn", type);
   }
 
-  /** Returns the topic of a request. Truncating it only makes more keys match. Runs user code. */
+  /// Returns the topic of a request. Truncating it only makes more keys match. Runs user code.
   public static <Q> String topicOf(QueryType<Q, ?> type, Q request) {
     String topic =
         requireNonNull(type.waiting().orElseThrow().topic().apply(request), "the topic is null");
@@ -101,14 +95,14 @@ public final class WatchProtocol {
     return Payload.of(out.put(request.query().view()).array());
   }
 
-  /** Whether an encoded query is the request of a watch. */
+  /// Whether an encoded query is the request of a watch.
   public static boolean isRequest(Payload query) {
     int length = REQUEST_HEADER.length();
     return query.length() >= length
         && query.view().slice().limit(length).equals(REQUEST_HEADER.view());
   }
 
-  /** Decodes a query that passes {@link #isRequest}, or returns null if it is malformed. */
+  /// Decodes a query that passes [#isRequest], or returns null if it is malformed.
   public static @Nullable Request decode(Payload query) {
     ByteBuffer in = query.view().slice().position(REQUEST_HEADER.length());
     long waitNanos = in.remaining() < Long.BYTES ? -1 : in.getLong();
@@ -119,14 +113,14 @@ public final class WatchProtocol {
     return new Request(waitNanos, topic, getPayload(in, in.remaining()));
   }
 
-  /** Returns the notice that ends a connection's registration of one topic. */
+  /// Returns the notice that ends a connection's registration of one topic.
   public static ClientReply notice(String topic) {
     ByteBuffer out = ByteBuffer.allocate(topicBytes(topic));
     putTopic(out, topic);
     return new ClientReply.Done(0, 0, Payload.of(out.array()));
   }
 
-  /** Returns a notice that also answers a query, which must be shorter than 32 KiB. */
+  /// Returns a notice that also answers a query, which must be shorter than 32 KiB.
   public static ClientReply.Done notice(String topic, Answer answer) {
     int bytes = Long.BYTES + Short.BYTES + answer.query().length() + answer.reply().length();
     ByteBuffer out = ByteBuffer.allocate(topicBytes(topic) + bytes);
@@ -136,7 +130,7 @@ public final class WatchProtocol {
     return new ClientReply.Done(0, 0, Payload.of(out.array()));
   }
 
-  /** Returns the answer in a notice, or null if it has none or is malformed. */
+  /// Returns the answer in a notice, or null if it has none or is malformed.
   public static @Nullable Answer answerOf(ClientReply.Done notice) {
     ByteBuffer in = notice.reply().view().slice();
     if (getTopic(in) == null || in.remaining() < Long.BYTES + Short.BYTES) {
@@ -155,26 +149,24 @@ public final class WatchProtocol {
     return Payload.of(bytes);
   }
 
-  /** Returns the topic of a notice, or null if the notice concerns all topics or is malformed. */
+  /// Returns the topic of a notice, or null if the notice concerns all topics or is malformed.
   public static @Nullable String topicOf(ClientReply.Done notice) {
     return getTopic(notice.reply().view().slice());
   }
 
-  /**
-   * Whether a watch was refused by one of the limits on watches, so that a retry would not help.
-   */
+  /// Whether a watch was refused by one of the limits on watches, so that a retry would not help.
   public static boolean isLimitReached(Refusal refusal) {
     return refusal instanceof Refusal.Overloaded over && over.limit().equals(LIMIT_NAME);
   }
 
-  /** Whether a watch should repeat its read after this refusal. */
+  /// Whether a watch should repeat its read after this refusal.
   public static boolean isTemporary(Refusal refusal) {
     return refusal.retryable()
         && !(refusal instanceof Refusal.NotServed)
         && !isLimitReached(refusal);
   }
 
-  /** Returns the encoded size of a topic, which is also the size of its notice. */
+  /// Returns the encoded size of a topic, which is also the size of its notice.
   public static int topicBytes(String topic) {
     return Short.BYTES + Character.BYTES * topic.length();
   }

@@ -14,13 +14,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Implements {@code follow} for clients and nodes. A subscription has one {@code await} call
- * pending while its subscriber has demand, and none otherwise, so it buffers nothing.
- *
- * @param await receives the request, and a mode that sees at least the state of the previous reply.
- *     The mode is null at the start, after a refusal, and after two replies from the same state
- */
+/// Implements `follow` for clients and nodes. A subscription has one `await` call pending while its
+/// subscriber has demand, and none otherwise, so it buffers nothing.
+///
+/// @param await receives the request, and a mode that sees at least the state of the previous
+///   reply. The mode is null at the start, after a refusal, and after two replies from the same
+///   state
 public record WatchPublisher<Q, A>(
     QueryType<Q, A> type,
     Q first,
@@ -30,7 +29,7 @@ public record WatchPublisher<Q, A>(
     implements Flow.Publisher<A> {
   public static final Duration DEFAULT_REFRESH = Duration.ofSeconds(5);
 
-  /** Not a compact constructor, whose class file would lack the nested {@code @Nullable}. */
+  /// Not a compact constructor, whose class file would lack the nested `@Nullable`.
   public WatchPublisher(
       QueryType<Q, A> type,
       Q first,
@@ -55,15 +54,13 @@ public record WatchPublisher<Q, A>(
     subscription.drain();
   }
 
-  /**
-   * The thread that raises {@link #events} from zero handles events until none is left. Signals to
-   * the subscriber therefore never overlap or recurse, and no lock is held during them.
-   */
+  /// The thread that raises [#events] from zero handles events until none is left. Signals to the
+  /// subscriber therefore never overlap or recurse, and no lock is held during them.
   private final class WatchSubscription implements Flow.Subscription {
     private final Flow.Subscriber<? super A> subscriber;
     private final AtomicLong demand = new AtomicLong();
 
-    /** Starts at one, which stands for the call of {@code onSubscribe}. */
+    /// Starts at one, which stands for the call of `onSubscribe`.
     private final AtomicInteger events = new AtomicInteger(1);
 
     private volatile boolean ended;

@@ -1,4 +1,4 @@
-/** The messages and limits of watches, which the client and the node share. */
+/// The messages and limits of watches, which the client and the node share.
 @NullMarked
 package io.bowline.raft.watch;
 

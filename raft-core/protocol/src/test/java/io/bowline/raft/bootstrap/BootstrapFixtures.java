@@ -14,17 +14,13 @@ import io.bowline.raft.transport.ReplicaState;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Creates the node IDs, data directory IDs, initial memberships and fake peer connections that the
- * bootstrap tests use.
- */
+/// Creates the node IDs, data directory IDs, initial memberships and fake peer connections that the
+/// bootstrap tests use.
 final class BootstrapFixtures {
   private BootstrapFixtures() {}
 
-  /**
-   * A fake connection to a peer that does nothing. The name distinguishes connections to the same
-   * peer.
-   */
+  /// A fake connection to a peer that does nothing. The name distinguishes connections to the same
+  /// peer.
   record FakeLink(NodeId peer, String name) implements GroupLink {
     @Override
     public GroupId group() {
@@ -64,7 +60,7 @@ final class BootstrapFixtures {
     return NodeId.of("n" + node);
   }
 
-  /** Returns an initial list of {@code size} voters, named n1, n2 and so on. */
+  /// Returns an initial list of `size` voters, named n1, n2 and so on.
   static Membership list(int size) {
     List<Member> members = new ArrayList<>();
     for (int node = 1; node <= size; node++) {
@@ -73,18 +69,14 @@ final class BootstrapFixtures {
     return Membership.of(members.toArray(Member[]::new)).withFeatureLevel(1);
   }
 
-  /**
-   * Returns a fixed data directory ID for a node. Different numbers stand for different disks of
-   * that node.
-   */
+  /// Returns a fixed data directory ID for a node. Different numbers stand for different disks of
+  /// that node.
   static Incarnation incarnation(int node, int number) {
     return new Incarnation(node, number);
   }
 
-  /**
-   * Returns an initial membership of n1, n2 and so on. Each argument selects the data directory ID
-   * of one node, or leaves the node out if it is negative.
-   */
+  /// Returns an initial membership of n1, n2 and so on. Each argument selects the data directory ID
+  /// of one node, or leaves the node out if it is negative.
   static Membership record(int... incarnations) {
     Membership list = list(incarnations.length);
     List<Member> members = new ArrayList<>();

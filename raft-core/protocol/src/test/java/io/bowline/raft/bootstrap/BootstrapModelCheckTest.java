@@ -9,10 +9,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Explores every bootstrap state to check that the nodes never form two separate groups. Also
- * disables rules of docs/design/identity.md, and expects the checker to find two groups then.
- */
+/// Explores every bootstrap state to check that the nodes never form two separate groups. Also
+/// disables rules of docs/design/identity.md, and expects the checker to find two groups then.
 class BootstrapModelCheckTest {
   private static BootstrapModelChecker explored(
       int size, int wipes, int restarts, Without without, boolean checksDataLoss) {
@@ -53,7 +51,7 @@ class BootstrapModelCheckTest {
     return exploration.violation;
   }
 
-  /** Any two lists share more hosts than are wiped, so a listed host always keeps its data. */
+  /// Any two lists share more hosts than are wiped, so a listed host always keeps its data.
   @Tag("slow")
   @ParameterizedTest
   @CsvSource({"1, 0, 123", "0, 1, 123 12"})
@@ -108,10 +106,8 @@ class BootstrapModelCheckTest {
         .contains("with different records");
   }
 
-  /**
-   * In the expected failure, n3 gets an outdated reply from n2 and a reply from n1 after its disk
-   * was wiped. Both say that bootstrap has not begun, so n3 forms a second group.
-   */
+  /// In the expected failure, n3 gets an outdated reply from n2 and a reply from n1 after its disk
+  /// was wiped. Both say that bootstrap has not begun, so n3 forms a second group.
   @Test
   @Tag("slow")
   void oneWipedDiskLosesAcknowledgedEntriesIfAllSafetyRulesAreDisabled() {

@@ -16,46 +16,37 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A breadth-first model checker that explores every reachable bootstrap state, using the real
- * {@link BootstrapProtocol} for all decisions.
- *
- * <p>For each ordered pair of members, the network is modelled as the set of possible replies to
- * the latest hello: every state that the peer has had since. In one step, a member receives any
- * combination of these replies. A combination without effect changes nothing, because the replies
- * may arrive again. This covers all reorderings, delays and losses.
- *
- * <p>A connection to a wiped replica appears alive until it is reopened. Until then it may deliver
- * replies from the dead process, but none from the new one.
- *
- * <p>{@link #underAutopilot} gives each process one of several lists, as {@code
- * NodeSetup.initialMembers} does. An operator may then permit a bootstrap on any member, at any
- * time.
- */
+/// A breadth-first model checker that explores every reachable bootstrap state, using the real
+/// [BootstrapProtocol] for all decisions.
+///
+/// For each ordered pair of members, the network is modelled as the set of possible replies to the
+/// latest hello: every state that the peer has had since. In one step, a member receives any
+/// combination of these replies. A combination without effect changes nothing, because the replies
+/// may arrive again. This covers all reorderings, delays and losses.
+///
+/// A connection to a wiped replica appears alive until it is reopened. Until then it may deliver
+/// replies from the dead process, but none from the new one.
+///
+/// [#underAutopilot] gives each process one of several lists, as `NodeSetup.initialMembers` does.
+/// An operator may then permit a bootstrap on any member, at any time.
 final class BootstrapModelChecker {
-  /** The protocol rules to disable, to show that they are needed. */
+  /// The protocol rules to disable, to show that they are needed.
   enum Without {
     NOTHING,
-    /**
-     * A member completes bootstrap as soon as it has stored the initial membership, without waiting
-     * for the others to store it.
-     */
+    /// A member completes bootstrap as soon as it has stored the initial membership, without
+    /// waiting for the others to store it.
     BARRIER,
-    /** A member accepts replies to any of its handshake requests, not only to the latest one. */
+    /// A member accepts replies to any of its handshake requests, not only to the latest one.
     NEWEST_ANSWERS,
-    /** A member that has stored a record still restarts with the latest list of hosts. */
+    /// A member that has stored a record still restarts with the latest list of hosts.
     KEEPING_THE_LIST,
-    /** A member creates a record although no operator has permitted it. */
+    /// A member creates a record although no operator has permitted it.
     PERMISSION,
-    /**
-     * Disables three rules: members do not wait for each other before completing, they accept
-     * outdated handshake replies, and any member may propose the initial membership.
-     */
+    /// Disables three rules: members do not wait for each other before completing, they accept
+    /// outdated handshake replies, and any member may propose the initial membership.
     ALL_THREE,
-    /**
-     * Like {@link #ALL_THREE}, except that a member still completes only after all members have
-     * stored the initial membership.
-     */
+    /// Like [#ALL_THREE], except that a member still completes only after all members have stored
+    /// the initial membership.
     ALL_BUT_BARRIER;
 
     boolean barrier() {
@@ -71,13 +62,11 @@ final class BootstrapModelChecker {
     }
   }
 
-  /** A state's predecessor and the step that led from it. */
+  /// A state's predecessor and the step that led from it.
   private record Transition(int before, String step) {}
 
-  /**
-   * A member's reaction to a set of handshake replies: the encoded bootstrap state that it writes
-   * next (-1 for none), and whether it finds that the group was formed without it.
-   */
+  /// A member's reaction to a set of handshake replies: the encoded bootstrap state that it writes
+  /// next (-1 for none), and whether it finds that the group was formed without it.
   private record Decision(int next, boolean isExcluded) {}
 
   private static final Decision NONE = new Decision(-1, false);
@@ -96,13 +85,13 @@ final class BootstrapModelChecker {
   private List<Membership> lists;
   private boolean isAutopilot;
 
-  /** The number of distinct states explored. */
+  /// The number of distinct states explored.
   int states;
 
-  /** The number of terminal states, in which all members are connected and none can act. */
+  /// The number of terminal states, in which all members are connected and none can act.
   int terminalStates;
 
-  /** The steps that lead to the first violation, or an empty list. */
+  /// The steps that lead to the first violation, or an empty list.
   List<String> violation = List.of();
 
   BootstrapModelChecker(
@@ -116,7 +105,7 @@ final class BootstrapModelChecker {
     this.lists = List.of(BootstrapFixtures.list(size));
   }
 
-  /** Sets up to four lists of hosts, such as {@code "123"} and {@code "12"}. */
+  /// Sets up to four lists of hosts, such as `"123"` and `"12"`.
   BootstrapModelChecker underAutopilot(String... hosts) {
     isAutopilot = true;
     lists = new ArrayList<>();
@@ -128,7 +117,7 @@ final class BootstrapModelChecker {
     return this;
   }
 
-  /** Explores all states, stopping at the first violation. */
+  /// Explores all states, stopping at the first violation.
   void run() {
     List<BootstrapModelState> starts = List.of(new BootstrapModelState(size));
     for (int a = 0; a < size; a++) {
@@ -196,7 +185,7 @@ final class BootstrapModelChecker {
     }
   }
 
-  /** Returns one state for each list that a starting member may use. */
+  /// Returns one state for each list that a starting member may use.
   @SuppressWarnings("MixedMutabilityReturnType") // callers only read the list
   private List<BootstrapModelState> withEachList(BootstrapModelState world, int a) {
     if (!BootstrapStateEncoder.isFresh(world.durable[a]) && without != Without.KEEPING_THE_LIST) {
@@ -228,11 +217,9 @@ final class BootstrapModelChecker {
         listOf(encodedState));
   }
 
-  /**
-   * Tries every combination of handshake replies that member {@code a} could receive, and returns
-   * whether any makes it act. {@code choice} has one element per peer: 0 for no reply, otherwise
-   * the peer's encoded state plus 1.
-   */
+  /// Tries every combination of handshake replies that member `a` could receive, and returns
+  /// whether any makes it act. `choice` has one element per peer: 0 for no reply, otherwise the
+  /// peer's encoded state plus 1.
   private boolean decide(int at, BootstrapModelState world, int a, int b, int[] choice) {
     if (b == size) {
       return step(at, world, a, choice);
@@ -275,10 +262,8 @@ final class BootstrapModelChecker {
     return true;
   }
 
-  /**
-   * Creates a real protocol instance with the stored state of member {@code a}, feeds it the
-   * handshake replies in {@code choice}, and returns its reaction.
-   */
+  /// Creates a real protocol instance with the stored state of member `a`, feeds it the handshake
+  /// replies in `choice`, and returns its reaction.
   private Decision runProtocol(int at, BootstrapModelState world, int a, int[] choice) {
     int durableState = world.durable[a];
     Membership list = listOf(durableState);
@@ -365,10 +350,8 @@ final class BootstrapModelChecker {
     };
   }
 
-  /**
-   * Queues a model state in which a member's stored bootstrap state has changed, and checks that no
-   * second group has formed.
-   */
+  /// Queues a model state in which a member's stored bootstrap state has changed, and checks that
+  /// no second group has formed.
   private void addAndCheckSafety(int before, BootstrapModelState next, int a, String step) {
     int at = add(next, before, step);
     if (at < 0 || !BootstrapStateEncoder.isComplete(next.durable[a])) {
@@ -391,10 +374,8 @@ final class BootstrapModelChecker {
     }
   }
 
-  /**
-   * Checks that bootstrap is not stuck without cause when no step remains. Each member must have
-   * completed it, have been left out of the group, or be waiting for a member that was left out.
-   */
+  /// Checks that bootstrap is not stuck without cause when no step remains. Each member must have
+  /// completed it, have been left out of the group, or be waiting for a member that was left out.
   private void checkLiveness(int at, BootstrapModelState world) {
     boolean anyComplete = false;
     boolean anyExcluded = false;
@@ -419,7 +400,7 @@ final class BootstrapModelChecker {
     violation = List.copyOf(steps);
   }
 
-  /** Queues a state and returns its number, or -1 if it was seen before. */
+  /// Queues a state and returns its number, or -1 if it was seen before.
   private int add(BootstrapModelState world, int before, String step) {
     String name = world.canonicalKey(encoder, checksDataLoss, lists.size() == 1);
     if (known.putIfAbsent(name, worlds.size()) != null) {

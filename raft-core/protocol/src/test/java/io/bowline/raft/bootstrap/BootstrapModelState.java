@@ -3,10 +3,8 @@ package io.bowline.raft.bootstrap;
 import java.util.Arrays;
 import java.util.function.IntFunction;
 
-/**
- * One state of {@link BootstrapModelChecker}: each member's stored bootstrap state, its pending
- * disk write, and the handshake replies that it may still receive.
- */
+/// One state of [BootstrapModelChecker]: each member's stored bootstrap state, its pending disk
+/// write, and the handshake replies that it may still receive.
 final class BootstrapModelState {
   private static final int[] NOTHING = {};
 
@@ -15,25 +13,21 @@ final class BootstrapModelState {
   final int[] pending;
   final boolean[] isExcluded;
 
-  /**
-   * {@code [a][b]} is true if the latest handshake request of member a reaches the running process
-   * of member b, rather than one that has died.
-   */
+  /// `[a][b]` is true if the latest handshake request of member a reaches the running process of
+  /// member b, rather than one that has died.
   final boolean[][] isAlive;
 
   final int[][][] answers;
   int wipes;
   int restarts;
 
-  /**
-   * Identifies the first group that became able to acknowledge writes: the number that encodes its
-   * initial membership, plus 1. It is 0 while there is no such group.
-   */
+  /// Identifies the first group that became able to acknowledge writes: the number that encodes its
+  /// initial membership, plus 1. It is 0 while there is no such group.
   private int servingRecord;
 
   private int wipedServingMembers;
 
-  /** Creates the initial state, in which all members are fresh and disconnected. */
+  /// Creates the initial state, in which all members are fresh and disconnected.
   BootstrapModelState(int size) {
     this.size = size;
     durable = new int[size];
@@ -65,10 +59,8 @@ final class BootstrapModelState {
     return copy;
   }
 
-  /**
-   * Connects member a to member b. Member a then sends a new handshake request to every peer
-   * (identity.md rule 5).
-   */
+  /// Connects member a to member b. Member a then sends a new handshake request to every peer
+  /// (identity.md rule 5).
   void connect(int a, int b, boolean keepsStaleReplies) {
     isAlive[a][b] = true;
     if (pending[a] < 0 || keepsStaleReplies) {
@@ -87,10 +79,8 @@ final class BootstrapModelState {
     }
   }
 
-  /**
-   * Completes a member's pending write of its bootstrap state. The member sends new handshake
-   * requests, and reports the new state in its own replies.
-   */
+  /// Completes a member's pending write of its bootstrap state. The member sends new handshake
+  /// requests, and reports the new state in its own replies.
   void becomeDurable(int a, boolean keepsStaleReplies) {
     durable[a] = pending[a];
     pending[a] = -1;
@@ -111,10 +101,8 @@ final class BootstrapModelState {
     }
   }
 
-  /**
-   * Simulates the loss of a member's disk: it restarts with the same node ID and a new, empty data
-   * directory.
-   */
+  /// Simulates the loss of a member's disk: it restarts with the same node ID and a new, empty data
+  /// directory.
   void wipe(int a) {
     wipes++;
     recordWipe(a);
@@ -122,7 +110,7 @@ final class BootstrapModelState {
     dropConnections(a);
   }
 
-  /** Restarts a member, which keeps only its durable state. */
+  /// Restarts a member, which keeps only its durable state.
   void restart(int a) {
     restarts++;
     dropConnections(a);
@@ -141,12 +129,12 @@ final class BootstrapModelState {
     }
   }
 
-  /** Discards all replies addressed to a member. */
+  /// Discards all replies addressed to a member.
   void discardReplies(int a) {
     Arrays.fill(answers[a], NOTHING);
   }
 
-  /** Returns whether no write is pending and every incomplete member is connected to all others. */
+  /// Returns whether no write is pending and every incomplete member is connected to all others.
   boolean isQuiet() {
     for (int a = 0; a < size; a++) {
       if (pending[a] >= 0) {
@@ -163,11 +151,9 @@ final class BootstrapModelState {
 
   // ---- data loss detection
 
-  /**
-   * Remembers the first group in which a majority has completed bootstrap, since that group can
-   * acknowledge writes. Returns true if a second group gets that far, which would lose those
-   * writes, unless a majority of the first group lost their disks.
-   */
+  /// Remembers the first group in which a majority has completed bootstrap, since that group can
+  /// acknowledge writes. Returns true if a second group gets that far, which would lose those
+  /// writes, unless a majority of the first group lost their disks.
   boolean detectSecondServingGroup(IntFunction<int[]> directories) {
     for (int a = 0; a < size; a++) {
       if (BootstrapStateEncoder.isComplete(durable[a])
@@ -216,11 +202,9 @@ final class BootstrapModelState {
     return grown;
   }
 
-  /**
-   * Returns a key for recognising states that were already explored. All members except the first
-   * behave alike, so states that differ only by a rotation of those members get the same key,
-   * unless lists tell them apart.
-   */
+  /// Returns a key for recognising states that were already explored. All members except the first
+  /// behave alike, so states that differ only by a rotation of those members get the same key,
+  /// unless lists tell them apart.
   String canonicalKey(BootstrapStateEncoder encoder, boolean withService, boolean isSymmetric) {
     String best = keyFor(0, order(0), encoder, withService);
     for (int rotation = 1; isSymmetric && rotation < size - 1; rotation++) {

@@ -15,7 +15,7 @@ import io.bowline.raft.transport.ReplicaState;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests each rule of a successful bootstrap (identity.md rules 2 to 5 and 10). */
+/// Tests each rule of a successful bootstrap (identity.md rules 2 to 5 and 10).
 class BootstrapProtocolTest extends BootstrapTestBase {
   // ---- only the first member creates records (identity.md rule 2)
 

@@ -16,11 +16,9 @@ import io.bowline.raft.model.Membership;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests how bootstrap handles peers from a separately created group, with a duplicate node ID, or
- * with a different configured member list (identity.md rules 7 to 9). These rules stop a wiped or
- * misconfigured node from disrupting a running group.
- */
+/// Tests how bootstrap handles peers from a separately created group, with a duplicate node ID, or
+/// with a different configured member list (identity.md rules 7 to 9). These rules stop a wiped or
+/// misconfigured node from disrupting a running group.
 class BootstrapRejectionTest extends BootstrapTestBase {
   // ---- different bootstrap records (identity.md rule 7)
 

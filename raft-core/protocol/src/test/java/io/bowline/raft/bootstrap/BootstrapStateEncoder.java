@@ -10,7 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Encodes a replica's bootstrap state as an int, to keep the model checker's states small. */
+/// Encodes a replica's bootstrap state as an int, to keep the model checker's states small.
 final class BootstrapStateEncoder {
   private static final List<Founding.State> STATES =
       List.of(Founding.State.FRESH, Founding.State.WRITTEN, Founding.State.COMPLETE);
@@ -44,11 +44,9 @@ final class BootstrapStateEncoder {
     return records.get(encoded >> 8);
   }
 
-  /**
-   * Returns the encoding that a state has after the members are renumbered as in {@code order}. The
-   * model checker uses this to recognise symmetric states. {@code rotation} identifies the order,
-   * for caching.
-   */
+  /// Returns the encoding that a state has after the members are renumbered as in `order`. The
+  /// model checker uses this to recognise symmetric states. `rotation` identifies the order, for
+  /// caching.
   int rotated(int encoded, int rotation, int[] order) {
     int number = encoded >> 8;
     while (rotations.size() <= number) {
@@ -66,11 +64,9 @@ final class BootstrapStateEncoder {
     return (encoded & 255) | ((known[rotation] - 1) << 8);
   }
 
-  /**
-   * Packs a replica's state into an int. Bits 0 to 3 hold the number of its data directory, bits 4
-   * and 5 its bootstrap phase, bits 6 and 7 its {@link #list}, and the higher bits a number that
-   * stands for its stored initial membership.
-   */
+  /// Packs a replica's state into an int. Bits 0 to 3 hold the number of its data directory, bits 4
+  /// and 5 its bootstrap phase, bits 6 and 7 its [#list], and the higher bits a number that stands
+  /// for its stored initial membership.
   int encode(int incarnation, Founding founding) {
     Membership record = founding.record();
     int number = 0;
@@ -96,7 +92,7 @@ final class BootstrapStateEncoder {
     return encoded & 15;
   }
 
-  /** Returns the number of the list of initial members that the replica's process uses. */
+  /// Returns the number of the list of initial members that the replica's process uses.
   static int list(int encoded) {
     return (encoded >> 6) & 3;
   }

@@ -17,7 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Base for tests that feed handshakes to one {@link BootstrapProtocol} in the group n1, n2, n3. */
+/// Base for tests that feed handshakes to one [BootstrapProtocol] in the group n1, n2, n3.
 abstract class BootstrapTestBase {
   static final Membership INITIAL_LIST = list(3);
   static final Membership RECORD = record(0, 0, 0);
@@ -42,7 +42,7 @@ abstract class BootstrapTestBase {
     return state(node, 0, Founding.complete(record), INITIAL_LIST);
   }
 
-  /** Stores the effects of the latest input for later assertions. */
+  /// Stores the effects of the latest input for later assertions.
   void capture(List<BootstrapEffect> next) {
     effects.clear();
     effects.addAll(next);
@@ -59,7 +59,7 @@ abstract class BootstrapTestBase {
     }
   }
 
-  /** Returns the sequence number of the latest handshake request sent on the given connection. */
+  /// Returns the sequence number of the latest handshake request sent on the given connection.
   long helloNumber(GroupLink link) {
     return requireNonNull(helloNumbers.get(link));
   }

@@ -9,12 +9,10 @@ import java.util.List;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs one bootstrap on a random schedule, in which handshake messages are delayed, reordered and
- * delivered after their connection has closed. Unlike {@link BootstrapModelChecker}, it models each
- * message individually. A fault-free phase at the end reconnects all nodes and delivers all
- * messages.
- */
+/// Runs one bootstrap on a random schedule, in which handshake messages are delayed, reordered and
+/// delivered after their connection has closed. Unlike [BootstrapModelChecker], it models each
+/// message individually. A fault-free phase at the end reconnects all nodes and delivers all
+/// messages.
 final class RandomBootstrapRun {
   private final Random random;
   private final int size;
@@ -23,7 +21,7 @@ final class RandomBootstrapRun {
   private final List<Handshake> inFlight = new ArrayList<>();
   private int streams;
 
-  /** One process and its stored bootstrap state. */
+  /// One process and its stored bootstrap state.
   private static final class Node {
     final int incarnation;
     final BootstrapProtocol protocol;
@@ -41,10 +39,8 @@ final class RandomBootstrapRun {
     }
   }
 
-  /**
-   * A handshake request or reply in transit. It is addressed to one process, so a node does not
-   * receive it after restarting.
-   */
+  /// A handshake request or reply in transit. It is addressed to one process, so a node does not
+  /// receive it after restarting.
   private record Handshake(
       boolean isHello,
       Node from,
@@ -71,7 +67,7 @@ final class RandomBootstrapRun {
     runEffects(i, protocol.start());
   }
 
-  /** Runs the given number of steps with faults, then continues without faults until idle. */
+  /// Runs the given number of steps with faults, then continues without faults until idle.
   void run(int steps, int wipes, int restarts) {
     int wipesLeft = wipes;
     int restartsLeft = restarts;
@@ -123,7 +119,7 @@ final class RandomBootstrapRun {
     throw new AssertionError("the handshakes did not terminate");
   }
 
-  /** Closes all streams, including half-open ones. */
+  /// Closes all streams, including half-open ones.
   private void closeAll() {
     for (int stream = 0; stream < streams; stream++) {
       for (int i = 0; i < size; i++) {
@@ -162,7 +158,7 @@ final class RandomBootstrapRun {
     }
   }
 
-  /** Delivers a message unless its receiver has died. Messages from a dead sender still arrive. */
+  /// Delivers a message unless its receiver has died. Messages from a dead sender still arrive.
   private void deliver(Handshake message) {
     int to = index(message.to);
     if (to < 0) {
@@ -221,10 +217,8 @@ final class RandomBootstrapRun {
     }
   }
 
-  /**
-   * Returns whether each node has completed bootstrap, has been left out of the group, or is
-   * waiting for a node that was left out.
-   */
+  /// Returns whether each node has completed bootstrap, has been left out of the group, or is
+  /// waiting for a node that was left out.
   boolean hasTerminated() {
     boolean anyExcluded = false;
     boolean anyComplete = false;
@@ -250,7 +244,7 @@ final class RandomBootstrapRun {
     return text.toString();
   }
 
-  /** Returns whether all nodes have completed bootstrap. */
+  /// Returns whether all nodes have completed bootstrap.
   boolean allComplete() {
     for (Node node : nodes) {
       if (!node.durable.isComplete()) {

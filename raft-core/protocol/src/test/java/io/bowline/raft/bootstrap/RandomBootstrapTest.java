@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** Checks that randomly scheduled bootstraps terminate and create at most one group. */
+/// Checks that randomly scheduled bootstraps terminate and create at most one group.
 class RandomBootstrapTest {
   @Test
   void allNodesFormOneGroupInAnyMessageOrder() {

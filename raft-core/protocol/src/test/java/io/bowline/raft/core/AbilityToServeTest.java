@@ -10,9 +10,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests how a leader judges replicas and when it gives way. An election timeout is ten heartbeats.
- */
+/// Tests how a leader judges replicas and when it gives way. An election timeout is ten heartbeats.
 class AbilityToServeTest {
   private static final long HEARTBEAT_NANOS = 100_000_000;
   private static final String CHANGE = "ChangeMembers withinNanos=5s changes=";
@@ -63,7 +61,7 @@ class AbilityToServeTest {
     }
   }
 
-  /** Appends entry 2, and makes it durable on the leader and the given followers. */
+  /// Appends entry 2, and makes it durable on the leader and the given followers.
   private void writeTo(String... followers) {
     step("Applied index=1");
     step("Propose ticket=1 count=1 bytes=9");
@@ -318,7 +316,7 @@ class AbilityToServeTest {
     assertThat(penaltyTimeoutsOnceReplaced()).isZero();
   }
 
-  /** Appends entry 2, which only the followers store, after the given number of heartbeats. */
+  /// Appends entry 2, which only the followers store, after the given number of heartbeats.
   private void writeWithoutTheLeader(int heartbeats) {
     step("Applied index=1");
     step("Propose ticket=1 count=1 bytes=9");
@@ -326,7 +324,7 @@ class AbilityToServeTest {
     acknowledge(2, "n2", "n3");
   }
 
-  /** Runs heartbeats while the leader's disk completes only the writes of other groups. */
+  /// Runs heartbeats while the leader's disk completes only the writes of other groups.
   private void runWithBusyDisk(int heartbeats, String replyOfN2, String replyOfN3) {
     for (int i = 0; i < heartbeats; i++) {
       step("Durable write=0");
@@ -341,7 +339,7 @@ class AbilityToServeTest {
         .toList();
   }
 
-  /** Lets n2 take over, and returns for how many election timeouts n1 declines leadership. */
+  /// Lets n2 take over, and returns for how many election timeouts n1 declines leadership.
   private int penaltyTimeoutsOnceReplaced() {
     step("Heartbeat from=n2 term=3 replication=1 round=1");
     step("Durable write=2"); // the new term
@@ -628,7 +626,7 @@ class AbilityToServeTest {
     assertThat(successors()).containsExactly("n2");
   }
 
-  /** A new entry would leave the successor's log behind, and cost it the election. */
+  /// A new entry would leave the successor's log behind, and cost it the election.
   @Test
   void overloadedLeaderAppendsNothingDuringATransfer() {
     step("Applied index=1");

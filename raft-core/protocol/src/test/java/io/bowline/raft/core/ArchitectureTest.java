@@ -10,7 +10,7 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import java.util.stream.Stream;
 
-/** Checks that the protocol is pure, and that its packages depend in one direction. */
+/// Checks that the protocol is pure, and that its packages depend in one direction.
 @AnalyzeClasses(packages = "io.bowline.raft", importOptions = ImportOption.DoNotIncludeTests.class)
 class ArchitectureTest {
   private static final String RAFT = "io.bowline.raft";
@@ -29,12 +29,12 @@ class ArchitectureTest {
 
   @ArchTest static final ArchRule transportUsesValues = mayUse(".transport", ".model", ".protocol");
 
-  /** Bootstrap needs the transport package for the handshake messages. */
+  /// Bootstrap needs the transport package for the handshake messages.
   @ArchTest
   static final ArchRule bootstrapUsesValuesAndTransport =
       mayUse(".bootstrap", ".model", ".protocol", ".transport");
 
-  /** The core and bootstrap logic use no I/O, threads, clock or random source of their own. */
+  /// The core and bootstrap logic use no I/O, threads, clock or random source of their own.
   @ArchTest
   static final ArchRule coreAndBootstrapArePure =
       noClasses()

@@ -17,11 +17,9 @@ import java.util.function.LongUnaryOperator;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests that a leader repairs even an extremely divergent follower log in few round trips, using
- * the per-term index ranges that the follower lists when it rejects AppendEntries (protocol.md rule
- * 8).
- */
+/// Tests that a leader repairs even an extremely divergent follower log in few round trips, using
+/// the per-term index ranges that the follower lists when it rejects AppendEntries (protocol.md
+/// rule 8).
 class ConflictRepairTest {
   private static final NodeId LEADER = NodeId.of("n1");
   private static final NodeId FOLLOWER = NodeId.of("n2");
@@ -31,10 +29,8 @@ class ConflictRepairTest {
           Member.voter(LEADER, "").withIncarnation(ScenarioCoreHarness.incarnationOf(LEADER)),
           Member.voter(FOLLOWER, "").withIncarnation(ScenarioCoreHarness.incarnationOf(FOLLOWER)));
 
-  /**
-   * The worst case: one divergent entry per term, with odd terms on the leader and even ones on the
-   * follower.
-   */
+  /// The worst case: one divergent entry per term, with odd terms on the leader and even ones on
+  /// the follower.
   @ParameterizedTest
   @CsvSource({"10,1000,1000", "0,1000,1000", "10,1000,700", "10,700,1000", "500,1000,1"})
   void aThousandInterleavedTermsAreRepairedInTwentyRoundTrips(int common, int mine, int theirs) {
@@ -100,10 +96,8 @@ class ConflictRepairTest {
     return new Input.Receive(message, ScenarioCoreHarness.incarnationOf(message.from()));
   }
 
-  /**
-   * Builds the AppendEntries message for the last send that the leader's core requested in {@code
-   * effects}, as the runtime would.
-   */
+  /// Builds the AppendEntries message for the last send that the leader's core requested in
+  /// `effects`, as the runtime would.
   private static Message.AppendEntries toSend(List<Effect> effects, EntryBatch log) {
     EntryId noOp = new EntryId(log.lastIndex() + 1, TERM);
     for (int i = effects.size() - 1; i >= 0; i--) {

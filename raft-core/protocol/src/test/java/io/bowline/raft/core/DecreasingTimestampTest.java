@@ -10,11 +10,9 @@ import io.bowline.raft.protocol.Message;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that a follower rejects an entry whose timestamp is earlier than its predecessor's
- * (protocol.md rule 13). Reading the log rejects such entries, so the follower would otherwise
- * acknowledge data that it cannot recover after a restart.
- */
+/// Tests that a follower rejects an entry whose timestamp is earlier than its predecessor's
+/// (protocol.md rule 13). Reading the log rejects such entries, so the follower would otherwise
+/// acknowledge data that it cannot recover after a restart.
 class DecreasingTimestampTest {
   private final ScenarioCoreHarness world =
       ScenarioSetup.world("n2 follower of n1 n2 n3, term 2, leader n1");

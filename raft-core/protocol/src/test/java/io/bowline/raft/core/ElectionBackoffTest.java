@@ -16,10 +16,8 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests how the election timeout grows after repeated elections. The base timeout is 1 s, and the
- * random jitter is fixed at its maximum (protocol.md rule 40).
- */
+/// Tests how the election timeout grows after repeated elections. The base timeout is 1 s, and the
+/// random jitter is fixed at its maximum (protocol.md rule 40).
 class ElectionBackoffTest {
   private static final long SECOND = 1_000_000_000L;
   private static final NodeId SELF = NodeId.of("n1");
@@ -94,7 +92,7 @@ class ElectionBackoffTest {
     return Math.round((now - began) / 1e9);
   }
 
-  /** Votes in an election that has no winner, and returns the seconds until this node campaigns. */
+  /// Votes in an election that has no winner, and returns the seconds until this node campaigns.
   private long timeoutAfterVote(boolean transfer) {
     receive(new Message.RequestVote(OTHER, core.status().term() + 1, EntryId.ZERO, transfer));
     return secondsUntilCampaign();

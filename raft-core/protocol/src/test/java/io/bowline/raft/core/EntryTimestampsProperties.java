@@ -11,9 +11,7 @@ import java.util.stream.LongStream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/**
- * Compares {@link EntryTimestamps} with a plain list, for all entries from the commit index onward.
- */
+/// Compares [EntryTimestamps] with a plain list, for all entries from the commit index onward.
 class EntryTimestampsProperties {
   @Property(tries = 50)
   void timesOfUncommittedEntriesAreRetained(@ForAll long seed) {
@@ -37,7 +35,7 @@ class EntryTimestampsProperties {
     }
   }
 
-  /** Appends a random batch that overlaps the log by up to two entries. */
+  /// Appends a random batch that overlaps the log by up to two entries.
   private static void append(
       EntryTimestamps runs, List<Long> times, int commitIndex, Random random) {
     int first = times.size();

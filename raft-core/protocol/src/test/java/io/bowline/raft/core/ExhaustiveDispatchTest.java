@@ -15,10 +15,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks that the core handles every input and message, because its dispatch is split over several
- * switches, which the compiler cannot check together.
- */
+/// Checks that the core handles every input and message, because its dispatch is split over several
+/// switches, which the compiler cannot check together.
 class ExhaustiveDispatchTest {
   private static final List<String> INITIAL_STATES =
       List.of(
@@ -27,10 +25,8 @@ class ExhaustiveDispatchTest {
           "n1 candidate of n1 n2 n3, term 2",
           "n1 leader of n1 n2 n3, term 2, log 1@2");
 
-  /**
-   * For each input type, the field values that the test must spell out because the defaults (0,
-   * null or empty) would not give a valid input.
-   */
+  /// For each input type, the field values that the test must spell out because the defaults (0,
+  /// null or empty) would not give a valid input.
   private static final Map<String, String> REQUIRED_FIELDS =
       Map.of(
           "Sent",

@@ -23,16 +23,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/**
- * Runs membership change test cases from other Raft projects (see {@link ExternalTestCases}). One
- * difference is expected: those projects reject a single-step change of several voters, whereas
- * Bowline performs it through a joint configuration.
- */
+/// Runs membership change test cases from other Raft projects (see [ExternalTestCases]). One
+/// difference is expected: those projects reject a single-step change of several voters, whereas
+/// Bowline performs it through a joint configuration.
 class ExternalMembershipCasesTest {
-  /**
-   * The group that one test file operates on: its membership and each node's current data directory
-   * ID.
-   */
+  /// The group that one test file operates on: its membership and each node's current data
+  /// directory ID.
   private static final class Group {
     private final Map<Integer, Integer> incarnations = new TreeMap<>();
     private @Nullable Membership now;
@@ -42,10 +38,8 @@ class ExternalMembershipCasesTest {
       return new Peer(NodeId.of("n" + id), new Incarnation(id, incarnation));
     }
 
-    /**
-     * Runs a test file's "simple" command, which requests a membership change without a joint
-     * configuration. Returns the resulting membership or error in the file's notation.
-     */
+    /// Runs a test file's "simple" command, which requests a membership change without a joint
+    /// configuration. Returns the resulting membership or error in the file's notation.
     String simple(List<String> words) {
       if (now == null && words.stream().noneMatch(word -> word.startsWith("v"))) {
         return "removed all voters";
@@ -90,10 +84,9 @@ class ExternalMembershipCasesTest {
       return new ReplicaInfo(peer(Integer.parseInt(id.value().substring(1))).incarnation(), 1, 1);
     }
 
-    /**
-     * Translates one operation of a test file into membership changes. The file gives only the
-     * node's target role, so its current role decides whether to add, promote, demote or remove it.
-     */
+    /// Translates one operation of a test file into membership changes. The file gives only the
+    /// node's target role, so its current role decides whether to add, promote, demote or remove
+    /// it.
     private void add(char what, int id, List<MemberChange> changes) {
       NodeId name = peer(id).id();
       Member member = Objects.requireNonNull(now).member(name);

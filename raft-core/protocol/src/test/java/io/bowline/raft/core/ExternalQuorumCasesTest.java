@@ -16,7 +16,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Runs the quorum test cases of other Raft projects (see {@link ExternalTestCases}). */
+/// Runs the quorum test cases of other Raft projects (see [ExternalTestCases]).
 class ExternalQuorumCasesTest {
   private static final Pattern CFG = Pattern.compile("cfg=\\(([^)]*)\\)");
   private static final Pattern OTHER_CFG = Pattern.compile("cfgj=\\(([^)]*)\\)");

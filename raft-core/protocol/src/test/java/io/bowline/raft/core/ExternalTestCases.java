@@ -9,14 +9,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * Locates test cases from other Raft projects in {@code -Dbowline.testdata=DIR}. A relative path
- * starts at the project's root. The tests are skipped if the property is not set.
- */
+/// Locates test cases from other Raft projects in `-Dbowline.testdata=DIR`. A relative path starts
+/// at the project's root. The tests are skipped if the property is not set.
 final class ExternalTestCases {
   private ExternalTestCases() {}
 
-  /** Returns the files of one category, sorted by name. */
+  /// Returns the files of one category, sorted by name.
   static List<Path> files(String kind) throws IOException {
     String given = System.getProperty("bowline.testdata");
     assumeTrue(given != null, "-Dbowline.testdata=DIR is not set");

@@ -15,11 +15,9 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Sends messages with extreme field values to a core in each Raft role, both from a member and from
- * a replica with an unknown data directory ID. The core must not throw or jump to a huge term, and
- * must still be able to vote.
- */
+/// Sends messages with extreme field values to a core in each Raft role, both from a member and
+/// from a replica with an unknown data directory ID. The core must not throw or jump to a huge
+/// term, and must still be able to vote.
 class ExtremeMessageValuesTest {
   private static final NodeId N3 = NodeId.of("n3");
   private static final long[] BOUNDARY_VALUES = {
@@ -27,7 +25,7 @@ class ExtremeMessageValuesTest {
   };
   private static final long[] TERMS = {1, 2, 3};
 
-  /** Returns messages that combine extreme fields with ordinary terms, and the reverse. */
+  /// Returns messages that combine extreme fields with ordinary terms, and the reverse.
   private static List<Message> messages() {
     List<Message> all = new ArrayList<>();
     for (long n : BOUNDARY_VALUES) {
@@ -109,7 +107,7 @@ class ExtremeMessageValuesTest {
     assertCanStillVote(world, message);
   }
 
-  /** Asserts that the node can still vote in the next term. */
+  /// Asserts that the node can still vote in the next term.
   private static void assertCanStillVote(ScenarioCoreHarness world, Message before) {
     NodeId other = NodeId.of("n2");
     long next = world.status().term() + 1;

@@ -10,10 +10,8 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests when the leader considers its unacknowledged batches to a follower overdue, and which of
- * its state for that follower a reconnection resets.
- */
+/// Tests when the leader considers its unacknowledged batches to a follower overdue, and which of
+/// its state for that follower a reconnection resets.
 class FollowerProgressTest {
   private static final long TIMEOUT = 300;
 

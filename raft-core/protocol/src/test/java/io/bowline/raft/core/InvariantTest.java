@@ -24,7 +24,7 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
-/** Deliberately breaks each of the core's invariants and expects the violation to be reported. */
+/// Deliberately breaks each of the core's invariants and expects the violation to be reported.
 class InvariantTest {
 
   private static final Peer N1 = ScenarioCoreHarness.peerOf(NodeId.of("n1"));
@@ -183,7 +183,7 @@ class InvariantTest {
     return violations;
   }
 
-  /** Returns the state of n1 in a group of two, with the log 1@1 2@2 (index@term). */
+  /// Returns the state of n1 in a group of two, with the log 1@1 2@2 (index@term).
   private static CoreState state(long term) {
     return stateOf(N1, term);
   }

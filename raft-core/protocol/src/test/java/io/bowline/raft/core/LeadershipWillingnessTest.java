@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests for how long a replica declines leadership. */
+/// Tests for how long a replica declines leadership.
 class LeadershipWillingnessTest {
   private static final NodeId SELF = NodeId.of("n1");
   private static final Incarnation INCARNATION = new Incarnation(0, 1);

@@ -22,11 +22,9 @@ import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests how long a restarted voter refuses to vote, in case it granted the leader a lease before
- * the restart. Leases were enabled after the group was created, and that entry has been compacted,
- * so only a snapshot holds the maximum lease duration.
- */
+/// Tests how long a restarted voter refuses to vote, in case it granted the leader a lease before
+/// the restart. Leases were enabled after the group was created, and that entry has been compacted,
+/// so only a snapshot holds the maximum lease duration.
 class LeaseAfterRestartTest {
   private static final long SECOND = 1_000_000_000L;
   private static final Peer SELF = ScenarioCoreHarness.peerOf(NodeId.of("n1"));

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** Tests when a disk counts as stalled, or as full for too long. */
+/// Tests when a disk counts as stalled, or as full for too long.
 class LocalWriteStateTest {
   private final LocalWriteState disk = new LocalWriteState(100, 0);
 

@@ -16,14 +16,10 @@ import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 import net.jqwik.api.constraints.IntRange;
 
-/**
- * Compares {@link LogMetadata} and {@link DurableIndexTracker} with models that store every entry.
- */
+/// Compares [LogMetadata] and [DurableIndexTracker] with models that store every entry.
 class LogProperties {
-  /**
-   * Keeps the fraction {@code keep} of the log, then appends {@code count} entries of the same or a
-   * later term.
-   */
+  /// Keeps the fraction `keep` of the log, then appends `count` entries of the same or a later
+  /// term.
   record Change(double keep, int laterTerm, int count) {}
 
   @Provide
@@ -38,7 +34,7 @@ class LogProperties {
         .ofMaxSize(40);
   }
 
-  /** Returns an empty log that is compacted up to the index. */
+  /// Returns an empty log that is compacted up to the index.
   private static LogMetadata compactedTo(long index) {
     EntryId before = index == 0 ? EntryId.ZERO : new EntryId(index, 1);
     return new LogMetadata(new LogShape(before, List.of(), List.of(), 0));
@@ -94,7 +90,7 @@ class LogProperties {
     assertThat(log.terms().firstNew(runs)).isEqualTo(log.lastIndex() + 1);
   }
 
-  /** The logs share a prefix and then diverge. The second log may have compacted that prefix. */
+  /// The logs share a prefix and then diverge. The second log may have compacted that prefix.
   @Property(tries = 500)
   void lastCommonEntryOfTwoLogsIsFoundFromRunLengthEncodedTerms(
       @ForAll("changes") List<Change> common,
@@ -119,7 +115,7 @@ class LogProperties {
     assertThat(runs.lastWithTermAtMost(log.termAt(agreed), log.lastIndex())).isEqualTo(agreed);
   }
 
-  /** Appends entries with only even or only odd terms, so that the two logs diverge. */
+  /// Appends entries with only even or only odd terms, so that the two logs diverge.
   private static void grow(LogMetadata log, List<Change> changes, int odd) {
     long term = 2 * (log.terms().lastTerm() + 1) + odd;
     for (Change change : changes) {
@@ -128,10 +124,8 @@ class LogProperties {
     }
   }
 
-  /**
-   * Compares the tracked durable index with a simple model, in which an index is durable once the
-   * most recent write of every entry up to that index has completed (durability.md rule O3).
-   */
+  /// Compares the tracked durable index with a simple model, in which an index is durable once the
+  /// most recent write of every entry up to that index has completed (durability.md rule O3).
   @Property(tries = 500)
   void durableIndexMatchesTheModel(@ForAll("changes") List<Change> changes, @ForAll int when) {
     DurableIndexTracker tracker = new DurableIndexTracker(0);

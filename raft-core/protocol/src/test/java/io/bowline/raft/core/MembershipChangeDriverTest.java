@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests when a leader performs, delays or refuses each step of a membership change (§6). */
+/// Tests when a leader performs, delays or refuses each step of a membership change (§6).
 class MembershipChangeDriverTest {
   private static final String REQUEST = "ChangeMembers withinNanos=5s withinBytes=1000 changes=";
   private static final String PROMOTE = REQUEST + "[Promote{id=n3}]";
@@ -80,10 +80,8 @@ class MembershipChangeDriverTest {
             .formatted(peer, replication(peer), index, index));
   }
 
-  /**
-   * Reports the entire log as durable on the leader and the given peers. To compute the leader's
-   * write sequence number, it assumes one disk write for each entry after the first.
-   */
+  /// Reports the entire log as durable on the leader and the given peers. To compute the leader's
+  /// write sequence number, it assumes one disk write for each entry after the first.
   private void replicateTo(String... peers) {
     long last = world.status().last().index();
     step("Durable write=" + (last - 1));
@@ -96,7 +94,7 @@ class MembershipChangeDriverTest {
             .formatted(peer, replication(peer), round, more));
   }
 
-  /** Runs the given number of heartbeat rounds, each acknowledged by n2. */
+  /// Runs the given number of heartbeat rounds, each acknowledged by n2.
   private void runHeartbeats(int count) {
     for (int i = 0; i < count; i++) {
       world.advance(100_000_000);
@@ -178,10 +176,8 @@ class MembershipChangeDriverTest {
     assertThat(answers()).containsExactly(new Conflict(0, world.status().effective()));
   }
 
-  /**
-   * Even if there is nothing to change, the leader must hear from a quorum before it reports
-   * success. Otherwise a deposed leader could report a membership that its successor has changed.
-   */
+  /// Even if there is nothing to change, the leader must hear from a quorum before it reports
+  /// success. Otherwise a deposed leader could report a membership that its successor has changed.
   @Test
   void changeAlreadyInEffectSucceedsOnlyAfterLeadershipIsConfirmed() {
     step(REQUEST + "[Demote{id=n3}] readIndex=7");
@@ -325,10 +321,8 @@ class MembershipChangeDriverTest {
     assertThat(answers()).singleElement().isInstanceOf(Unknown.class);
   }
 
-  /**
-   * Sends complete asynchronously, so the core may get a result after the member was removed or
-   * replication to it was restarted.
-   */
+  /// Sends complete asynchronously, so the core may get a result after the member was removed or
+  /// replication to it was restarted.
   @ParameterizedTest
   @ValueSource(
       strings = {

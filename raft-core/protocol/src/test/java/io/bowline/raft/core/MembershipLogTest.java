@@ -15,10 +15,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that quorums use the newest membership in the log, whereas a replica counts as removed only
- * once its removal has committed (identity.md rules 13, 14).
- */
+/// Tests that quorums use the newest membership in the log, whereas a replica counts as removed
+/// only once its removal has committed (identity.md rules 13, 14).
 class MembershipLogTest {
   private static final Peer N1 = ScenarioCoreHarness.peerOf(NodeId.of("n1"));
   private static final Peer N2 = ScenarioCoreHarness.peerOf(NodeId.of("n2"));

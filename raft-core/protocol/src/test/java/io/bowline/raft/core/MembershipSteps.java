@@ -11,11 +11,11 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Computes the sequence of memberships that a leader would append for a change. */
+/// Computes the sequence of memberships that a leader would append for a change.
 final class MembershipSteps {
   private MembershipSteps() {}
 
-  /** Returns the initial membership, followed by up to three entries at indexes 1, 2 and 3. */
+  /// Returns the initial membership, followed by up to three entries at indexes 1, 2 and 3.
   static List<Membership> of(
       Membership before,
       List<MemberChange> changes,

@@ -9,10 +9,8 @@ import io.bowline.raft.protocol.Message;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests that the core itself rejects entries that contradict their message's previous index or
- * term.
- */
+/// Tests that the core itself rejects entries that contradict their message's previous index or
+/// term.
 class PeerMessageValidatorTest {
   @ParameterizedTest
   @CsvSource({

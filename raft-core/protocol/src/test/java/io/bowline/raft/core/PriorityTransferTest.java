@@ -7,14 +7,14 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests the pace of transfers to a voter of a higher priority (protocol.md rule 29). */
+/// Tests the pace of transfers to a voter of a higher priority (protocol.md rule 29).
 class PriorityTransferTest {
   private static final int HEARTBEAT_MILLIS = 100;
 
   private final ScenarioCoreHarness leader =
       ScenarioSetup.world("n1 leader of n1#1 n2#2!1, term 2, log 1@2, match n2=1");
 
-  /** Each attempt pauses the writes, so immediate retries would stop them for good. */
+  /// Each attempt pauses the writes, so immediate retries would stop them for good.
   @Test
   void failedTransferIsRetriedOnlyAfterTenElectionTimeouts() {
     leader.step(leader.input("Applied index=1"));

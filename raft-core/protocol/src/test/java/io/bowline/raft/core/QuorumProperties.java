@@ -19,9 +19,9 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/** Compares {@link Quorum} with naive counting, for simple and joint memberships. */
+/// Compares [Quorum] with naive counting, for simple and joint memberships.
 class QuorumProperties {
-  /** A membership with a match index and a vote for each member. */
+  /// A membership with a match index and a vote for each member.
   static final class Case {
     private final Membership membership;
     private final long[] values;
@@ -66,7 +66,7 @@ class QuorumProperties {
     return new Membership(members, GroupSettings.defaults());
   }
 
-  /** The reference model: returns whether more than half of a voter set satisfy the predicate. */
+  /// The reference model: returns whether more than half of a voter set satisfy the predicate.
   private static boolean majority(Case c, Predicate<Member.Role> inSet, LongPredicate condition) {
     int voters = 0;
     int matching = 0;

@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Supplier;
 
-/** Checks Raft's safety properties (Figure 3) across all nodes of a {@link RandomCluster}. */
+/// Checks Raft's safety properties (Figure 3) across all nodes of a [RandomCluster].
 final class RaftSafetyChecker {
   private record Written(long termBefore, ByteBuffer bytes) {}
 
@@ -40,7 +40,7 @@ final class RaftSafetyChecker {
     return committed.size();
   }
 
-  /** Returns the committed entry at the index. */
+  /// Returns the committed entry at the index.
   EntryBatch committedEntry(long index) {
     return committed.get((int) index - 1);
   }
@@ -49,10 +49,8 @@ final class RaftSafetyChecker {
     return List.copyOf(committed.subList(0, (int) index));
   }
 
-  /**
-   * Checks Log Matching: entries with the same index and term are identical, as are their
-   * predecessors.
-   */
+  /// Checks Log Matching: entries with the same index and term are identical, as are their
+  /// predecessors.
   void appended(TestNode node, List<EntryBatch> entries) {
     for (EntryBatch entry : entries) {
       EntryId id = entry.last();
@@ -63,10 +61,8 @@ final class RaftSafetyChecker {
     }
   }
 
-  /**
-   * Checks State Machine Safety, and that committed entries are durable on a quorum (durability.md
-   * rule O4).
-   */
+  /// Checks State Machine Safety, and that committed entries are durable on a quorum (durability.md
+  /// rule O4).
   void committed(TestNode node, long index) {
     require(index > node.commitIndex, () -> node.id + " commits " + index + " again");
     for (long i = node.commitIndex + 1; i <= index; i++) {
@@ -103,7 +99,7 @@ final class RaftSafetyChecker {
     return copies > voters / 2;
   }
 
-  /** Checks Election Safety and Leader Completeness. */
+  /// Checks Election Safety and Leader Completeness.
   void roleChanged(TestNode node, Effect.RoleChanged change) {
     require(change.term() >= node.term, () -> node.id + " goes back to term " + change.term());
     node.term = change.term();
@@ -124,7 +120,7 @@ final class RaftSafetyChecker {
     return node.log.size() >= index && node.entry(index).termAt(index) == entry.termAt(index);
   }
 
-  /** Checks that a message's term is durable before it is sent. Pre-vote messages are exempt. */
+  /// Checks that a message's term is durable before it is sent. Pre-vote messages are exempt.
   void checkSend(TestNode node, Message message) {
     boolean isPreVote =
         message instanceof Message.PreVote || message instanceof Message.PreVoteReply;
@@ -138,7 +134,7 @@ final class RaftSafetyChecker {
                 + node.durableBallot);
   }
 
-  /** Checks that no durable entry has a term above the durable term (durability.md rule O2). */
+  /// Checks that no durable entry has a term above the durable term (durability.md rule O2).
   void checkDurableTerm(TestNode node) {
     int last = node.durableLog.size();
     long term = last == 0 ? 0 : node.durableLog.get(last - 1).termAt(last);
@@ -150,18 +146,14 @@ final class RaftSafetyChecker {
     node.role = NodeRole.FOLLOWER;
   }
 
-  /**
-   * Returns whether the group can survive the loss of one node's disk. A node with a new disk no
-   * longer counts as a member (identity.md rule 13), so the remaining voters must form a quorum.
-   */
+  /// Returns whether the group can survive the loss of one node's disk. A node with a new disk no
+  /// longer counts as a member (identity.md rule 13), so the remaining voters must form a quorum.
   boolean toleratesWipe() {
     return initial.members().stream().filter(m -> m.role().votesIncoming()).count() >= 3;
   }
 
-  /**
-   * Returns whether the node is a member with its current data directory, which is not so after a
-   * wipe.
-   */
+  /// Returns whether the node is a member with its current data directory, which is not so after a
+  /// wipe.
   boolean isMember(TestNode node) {
     return initial.names(node.peer());
   }

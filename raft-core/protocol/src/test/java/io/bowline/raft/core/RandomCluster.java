@@ -24,10 +24,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Simulates several cores and checks Raft's safety properties at every step. The network loses,
- * delays, reorders and duplicates messages. Disks are slow and may lose unsynced writes in a crash.
- */
+/// Simulates several cores and checks Raft's safety properties at every step. The network loses,
+/// delays, reorders and duplicates messages. Disks are slow and may lose unsynced writes in a
+/// crash.
 final class RandomCluster {
   private static final long MS = 1_000_000;
 
@@ -95,9 +94,7 @@ final class RandomCluster {
     }
   }
 
-  /**
-   * Runs a fault-free phase, in which the nodes must elect a leader and all commit a new proposal.
-   */
+  /// Runs a fault-free phase, in which the nodes must elect a leader and all commit a new proposal.
   void settle() {
     faultFree = true;
     blockedLinks.clear();
@@ -133,7 +130,7 @@ final class RandomCluster {
         .allMatch(n -> !checker.isMember(n) || n.commitIndex == leader.log.size());
   }
 
-  /** Describes all nodes, for a failure message. */
+  /// Describes all nodes, for a failure message.
   String describe() {
     return nodes.values().stream()
         .map(n -> (n.up ? "up " : "down ") + n.core.status() + " writes " + n.writes.size())
@@ -187,11 +184,9 @@ final class RandomCluster {
     after(exponential(700 * MS), this::injectFault);
   }
 
-  /**
-   * Returns whether the test may destroy a node's snapshots. Only one node at a time may be in that
-   * state. Such a node cannot become leader, and refuses its vote if it has the longest log, so the
-   * others must be able to win without it.
-   */
+  /// Returns whether the test may destroy a node's snapshots. Only one node at a time may be in
+  /// that state. Such a node cannot become leader, and refuses its vote if it has the longest log,
+  /// so the others must be able to win without it.
   private boolean mayLoseState() {
     return !wiped
         && checker.toleratesWipe()
@@ -219,7 +214,7 @@ final class RandomCluster {
     connect(node);
   }
 
-  /** Partitions a node from all others, in one or both directions. */
+  /// Partitions a node from all others, in one or both directions.
   private void isolate(TestNode node) {
     int ways = 1 + random.nextInt(3);
     for (NodeId other : nodes.keySet()) {

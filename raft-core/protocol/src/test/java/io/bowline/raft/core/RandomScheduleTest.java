@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/**
- * Runs clusters of real Raft cores through seeded random sequences of messages and faults. Set the
- * number of runs and the first seed with {@code -Dschedules=N -DfirstSchedule=SEED}.
- */
+/// Runs clusters of real Raft cores through seeded random sequences of messages and faults. Set the
+/// number of runs and the first seed with `-Dschedules=N -DfirstSchedule=SEED`.
 class RandomScheduleTest {
   private static final int STEPS = 600;
 

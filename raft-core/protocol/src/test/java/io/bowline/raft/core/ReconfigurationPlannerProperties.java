@@ -26,15 +26,13 @@ import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/**
- * Checks that random membership changes take valid steps and modify only the fields that they name
- * (§6).
- */
+/// Checks that random membership changes take valid steps and modify only the fields that they name
+/// (§6).
 class ReconfigurationPlannerProperties {
   private static final int IDS = 7;
   private static final int ROUNDS = 40;
 
-  /** The replica connected under each node ID. */
+  /// The replica connected under each node ID.
   private final Map<NodeId, ReplicaInfo> connected = new TreeMap<>();
 
   private long lastIncarnation;

@@ -30,9 +30,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests each reason for refusing a membership change, along with similar changes that are valid.
- */
+/// Tests each reason for refusing a membership change, along with similar changes that are valid.
 class ReconfigurationPlannerTest {
   private static final NodeId N1 = id(1);
   private static final NodeId N2 = id(2);
@@ -74,7 +72,7 @@ class ReconfigurationPlannerTest {
     return reason(plan(changes).refused());
   }
 
-  /** Applies the changes and returns each resulting membership entry as text. */
+  /// Applies the changes and returns each resulting membership entry as text.
   private List<String> change(MemberChange... changes) {
     List<Membership> steps = MembershipSteps.of(members, List.of(changes), connected::get);
     members = steps.getLast();
@@ -112,7 +110,7 @@ class ReconfigurationPlannerTest {
     assertThat(members.member(N2)).extracting("attributes").isEqualTo(List.of("zone"));
   }
 
-  /** A failed replacement must not block the next attempt. */
+  /// A failed replacement must not block the next attempt.
   @Test
   void secondReplacementSupersedesFailedOne() {
     connect(N2, 0xb);

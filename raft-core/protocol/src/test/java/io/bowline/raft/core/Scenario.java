@@ -5,21 +5,17 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs a scenario file against one core. The first character of each line gives its meaning:
- *
- * <ul>
- *   <li>{@code =} sets the initial state (see {@link ScenarioSetup}).
- *   <li>{@code +} advances the clock.
- *   <li>{@code <} supplies an input.
- *   <li>{@code >} gives an expected effect. The effects must match exactly and in order.
- *   <li>{@code ?} asserts fields of the status.
- *   <li>{@code !} names an invariant that the input must violate.
- * </ul>
- *
- * <p>Times and write numbers are relative to the initial state. {@code #} starts a comment at the
- * beginning of a line or after a space.
- */
+/// Runs a scenario file against one core. The first character of each line gives its meaning:
+///
+/// - `=` sets the initial state (see [ScenarioSetup]).
+/// - `+` advances the clock.
+/// - `<` supplies an input.
+/// - `>` gives an expected effect. The effects must match exactly and in order.
+/// - `?` asserts fields of the status.
+/// - `!` names an invariant that the input must violate.
+///
+/// Times and write numbers are relative to the initial state. `#` starts a comment at the beginning
+/// of a line or after a space.
 final class Scenario {
   private final List<String> lines;
   private final List<String> rewritten = new ArrayList<>();
@@ -31,22 +27,22 @@ final class Scenario {
     this.lines = lines;
   }
 
-  /** Returns all inputs, with each {@link Input.Receive} replaced by its message. */
+  /// Returns all inputs, with each [Input.Receive] replaced by its message.
   List<Object> inputs() {
     return inputs;
   }
 
-  /** Returns all expected effects. */
+  /// Returns all expected effects.
   List<Effect> outputs() {
     return outputs;
   }
 
-  /** Returns one description per failed expectation. */
+  /// Returns one description per failed expectation.
   List<String> differences() {
     return differences;
   }
 
-  /** Returns the file's lines with the actual effects in place of the expected ones. */
+  /// Returns the file's lines with the actual effects in place of the expected ones.
   List<String> rewritten() {
     return rewritten;
   }
@@ -85,7 +81,7 @@ final class Scenario {
     return (comment < 0 ? line : line.substring(0, comment)).strip();
   }
 
-  /** Runs one input, compares its effects, and returns the index of the last line consumed. */
+  /// Runs one input, compares its effects, and returns the index of the last line consumed.
   private int step(int at, ScenarioCoreHarness world, String text) {
     Input input = world.input(text);
     inputs.add(input instanceof Input.Receive in ? in.message() : input);
@@ -135,7 +131,7 @@ final class Scenario {
     }
   }
 
-  /** Expands an expected line, which may omit default values, to its canonical form. */
+  /// Expands an expected line, which may omit default values, to its canonical form.
   private String normalize(ScenarioCoreHarness world, String line) {
     String text = line.substring(1).strip();
     if (line.startsWith("!") || text.equals("nothing")) {

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;
 
-/** A core with a virtual clock, and a parser for the shorthand used in scenario files. */
+/// A core with a virtual clock, and a parser for the shorthand used in scenario files.
 final class ScenarioCoreHarness {
   private static final Pattern SHORT_PEER =
       Pattern.compile("\\b(to|peer|votedFor)=n([0-9a-f]+)(?![#0-9a-f])");
@@ -37,16 +37,14 @@ final class ScenarioCoreHarness {
     now += nanos;
   }
 
-  /**
-   * Marks the end of a scenario's setup. From here on, the scenario counts time from now, and
-   * numbers disk writes from the given one.
-   */
+  /// Marks the end of a scenario's setup. From here on, the scenario counts time from now, and
+  /// numbers disk writes from the given one.
   void begin(long durableWrite) {
     timeBase = now;
     writeBase = durableWrite;
   }
 
-  /** Returns a node's default data directory ID, which for node nX is the hexadecimal number X. */
+  /// Returns a node's default data directory ID, which for node nX is the hexadecimal number X.
   static Incarnation incarnationOf(NodeId id) {
     return new Incarnation(0, Long.parseLong(id.value().substring(1), 16));
   }
@@ -55,10 +53,8 @@ final class ScenarioCoreHarness {
     return new Peer(id, incarnationOf(id));
   }
 
-  /**
-   * Adds the default data directory ID to each peer that the scenario text gives only by node ID,
-   * such as n2.
-   */
+  /// Adds the default data directory ID to each peer that the scenario text gives only by node ID,
+  /// such as n2.
   static String withPeers(String text) {
     return SHORT_PEER.matcher(text).replaceAll("$1=n$2#$2");
   }
@@ -68,7 +64,7 @@ final class ScenarioCoreHarness {
         .deadlineNanos();
   }
 
-  /** Parses an input. A bare message is shorthand for an {@link Input.Receive} from its sender. */
+  /// Parses an input. A bare message is shorthand for an [Input.Receive] from its sender.
   Input input(String text) {
     if (RecordText.namesOf(Message.class).containsKey(text.split(" ", 2)[0])) {
       Message message = RecordText.read(text, Message.class);
@@ -84,7 +80,7 @@ final class ScenarioCoreHarness {
     return input;
   }
 
-  /** Parses an expected effect. Its sender and term default to those of this node. */
+  /// Parses an expected effect. Its sender and term default to those of this node.
   Effect effect(String text) {
     String own = "from=" + status().self() + " term=" + status().term() + " ";
     String full = text;
@@ -96,7 +92,7 @@ final class ScenarioCoreHarness {
     return RecordText.read(withPeers(full), Effect.class);
   }
 
-  /** Returns the effect with times and write numbers relative to the start of the scenario. */
+  /// Returns the effect with times and write numbers relative to the start of the scenario.
   Effect relative(Effect effect) {
     return switch (effect) {
       case Effect.WakeAt e -> new Effect.WakeAt(e.deadlineNanos() - timeBase);

@@ -17,25 +17,20 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Drives a core into a scenario's initial state, using only ordinary inputs. For example: {@code n1
- * leader of n1 n2 n3, term 4, log 1@1 2@2 3@4, durable 3, commit 1}. Entries are written as
- * index@term. Election timeouts have no jitter, and node nX has incarnation X by default.
- *
- * <ul>
- *   <li>{@code follower}: with {@code leader n2}, it has just heard from n2 on stream 1. {@code
- *       verified 3} sets the matched prefix, which defaults to the commit index. {@code voted n2}
- *       sets its vote.
- *   <li>{@code pre-candidate}, {@code candidate}: it has just requested votes. With {@code ballot
- *       pending}, its own vote is not yet durable.
- *   <li>{@code leader}: it was just elected, uses stream 1 and round 1, and starts its term with a
- *       no-op. All entries were sent, and match indexes are 0 unless set by {@code match n2=3}.
- *       With {@code probing}, no follower has answered its first probe.
- *   <li>{@code durable 2}: later entries are written but not durable. By default, all are durable.
- *   <li>{@code time 7000}: the replicated time of the last durable entry, in milliseconds.
- *   <li>{@code with preVote=false}: overrides components of {@link CoreConfig}.
- * </ul>
- */
+/// Drives a core into a scenario's initial state, using only ordinary inputs. For example: `n1
+/// leader of n1 n2 n3, term 4, log 1@1 2@2 3@4, durable 3, commit 1`. Entries are written as
+/// index@term. Election timeouts have no jitter, and node nX has incarnation X by default.
+///
+/// - `follower`: with `leader n2`, it has just heard from n2 on stream 1. `verified 3` sets the
+///   matched prefix, which defaults to the commit index. `voted n2` sets its vote.
+/// - `pre-candidate`, `candidate`: it has just requested votes. With `ballot pending`, its own vote
+///   is not yet durable.
+/// - `leader`: it was just elected, uses stream 1 and round 1, and starts its term with a no-op.
+///   All entries were sent, and match indexes are 0 unless set by `match n2=3`. With `probing`, no
+///   follower has answered its first probe.
+/// - `durable 2`: later entries are written but not durable. By default, all are durable.
+/// - `time 7000`: the replicated time of the last durable entry, in milliseconds.
+/// - `with preVote=false`: overrides components of [CoreConfig].
 final class ScenarioSetup {
   private static final Pattern ROLE_CLAUSE =
       Pattern.compile("(\\S+) (follower|pre-candidate|candidate|leader) of (.+)");
@@ -52,10 +47,8 @@ final class ScenarioSetup {
   private final EntryBatch log;
   private final ScenarioCoreHarness world;
 
-  /**
-   * The sequence number of each log write issued during setup, keyed by the last log index in that
-   * write.
-   */
+  /// The sequence number of each log write issued during setup, keyed by the last log index in that
+  /// write.
   private final TreeMap<Long, Long> logWrites = new TreeMap<>();
 
   private long ballotWrite;
@@ -154,7 +147,7 @@ final class ScenarioSetup {
     return log.isEmpty() ? 0 : log.lastIndex();
   }
 
-  /** Returns the index of the first entry of the leader's term. */
+  /// Returns the index of the first entry of the leader's term.
   private long termStartIndex() {
     long index = last() + 1;
     while (index > 1 && log.termAt(index - 1) == term) {
@@ -256,7 +249,7 @@ final class ScenarioSetup {
     step(new Input.Receive(message, ScenarioCoreHarness.incarnationOf(message.from())));
   }
 
-  /** Runs one step and immediately completes any entry sends that it requests. */
+  /// Runs one step and immediately completes any entry sends that it requests.
   private void step(Input input) {
     for (Effect effect : world.step(input)) {
       if (effect instanceof Effect.SaveBallot e) {

@@ -10,10 +10,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
-/**
- * Runs every {@link Scenario} file. {@code -Dscenarios=rewrite} updates the files with the actual
- * effects.
- */
+/// Runs every [Scenario] file. `-Dscenarios=rewrite` updates the files with the actual effects.
 class ScenarioTest {
   static final Path FOLDER =
       Path.of(System.getProperty("basedir", ""), "src/test/resources/scenarios");

@@ -9,10 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests {@link SendWindow} on a simulated link whose unbounded queue holds both entries and
- * heartbeats.
- */
+/// Tests [SendWindow] on a simulated link whose unbounded queue holds both entries and heartbeats.
 class SendWindowTest {
   private static final long MILLI = 1_000_000;
   private static final CoreConfig CONFIG =
@@ -32,7 +29,7 @@ class SendWindowTest {
           false,
           1);
 
-  /** A message in flight. A size of 0 marks a heartbeat. */
+  /// A message in flight. A size of 0 marks a heartbeat.
   private record Sent(long at, long bytes, long answeredAt) {}
 
   @ParameterizedTest

@@ -19,16 +19,14 @@ import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Three cores in virtual time, with a fast network and slow disks. Each disk runs one fsync at a
- * time. Writing the term and vote takes two fsyncs; queued log writes share one.
- */
+/// Three cores in virtual time, with a fast network and slow disks. Each disk runs one fsync at a
+/// time. Writing the term and vote takes two fsyncs; queued log writes share one.
 final class SlowDiskCluster {
   private static final long MS = 1_000_000;
 
   private record Event(long at, long order, Runnable run) {}
 
-  /** A core and its disk. */
+  /// A core and its disk.
   private final class Machine {
     final TestNode node;
     final ArrayDeque<TestNode.Write> waiting = new ArrayDeque<>();
@@ -97,10 +95,8 @@ final class SlowDiskCluster {
     machines.values().forEach(machine -> step(machine, new Input.Wake()));
   }
 
-  /**
-   * Runs until all nodes know the same leader or the limit passes, and returns the time in
-   * milliseconds.
-   */
+  /// Runs until all nodes know the same leader or the limit passes, and returns the time in
+  /// milliseconds.
   long runUntilElected(long limitMs) {
     while (now < limitMs * MS && leader() == null) {
       next();
@@ -108,7 +104,7 @@ final class SlowDiskCluster {
     return now / MS;
   }
 
-  /** Runs for {@code ms} milliseconds, proposing on the leader at the given interval. */
+  /// Runs for `ms` milliseconds, proposing on the leader at the given interval.
   void run(long ms, long proposeEachMs) {
     long end = now + ms * MS;
     for (long at = now; at < end; at += proposeEachMs * MS) {

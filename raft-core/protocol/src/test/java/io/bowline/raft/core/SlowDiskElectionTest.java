@@ -5,11 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests that three nodes elect and keep a leader on slow disks, because election timers start only
- * once the vote is durable (protocol.md rule 3). The election timeout is 1 s, and a vote takes two
- * fsyncs.
- */
+/// Tests that three nodes elect and keep a leader on slow disks, because election timers start only
+/// once the vote is durable (protocol.md rule 3). The election timeout is 1 s, and a vote takes two
+/// fsyncs.
 class SlowDiskElectionTest {
   private static final int SEEDS = 25;
 

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests when the next snapshot chunk may be sent to a follower. */
+/// Tests when the next snapshot chunk may be sent to a follower.
 class SnapshotSendStateTest {
   private static final long LIMIT = 1_000;
 
@@ -18,7 +18,7 @@ class SnapshotSendStateTest {
     sending.onSent(snapshot, 100, 10_000, now);
   }
 
-  /** The send window reopens only after an idle round trip, so this would block replication. */
+  /// The send window reopens only after an idle round trip, so this would block replication.
   @Test
   void chunksDoNotStayInFlightAfterTheTransferHasEnded() {
     SnapshotId snapshot = new SnapshotId(7, 1);
@@ -49,7 +49,7 @@ class SnapshotSendStateTest {
     assertThat(sending.maySend(101, LIMIT)).as("the connection is new").isTrue();
   }
 
-  /** Models a follower with a full disk. */
+  /// Models a follower with a full disk.
   @Test
   void unacknowledgedChunkIsResentWithBackoff() {
     SnapshotId snapshot = new SnapshotId(7, 1);

@@ -11,12 +11,10 @@ import io.bowline.raft.protocol.SnapshotMeta;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/**
- * Simulates snapshots, compaction and snapshot transfer in a {@link RandomCluster}. Compaction is
- * visible only to the core; the test node keeps all entries for the safety checks.
- */
+/// Simulates snapshots, compaction and snapshot transfer in a [RandomCluster]. Compaction is
+/// visible only to the core; the test node keeps all entries for the safety checks.
 final class SnapshotSimulator {
-  /** The number of chunks in a snapshot. Each has one byte. */
+  /// The number of chunks in a snapshot. Each has one byte.
   private static final int CHUNKS = 3;
 
   private final Membership initial;
@@ -29,7 +27,7 @@ final class SnapshotSimulator {
     this.random = random;
   }
 
-  /** Takes a snapshot of committed, durable entries, and compacts the log to at most that index. */
+  /// Takes a snapshot of committed, durable entries, and compacts the log to at most that index.
   Input take(TestNode node) {
     long maxIndex = Math.min(node.commitIndex, node.core.status().durableIndex());
     if (maxIndex > node.snapshot) {
@@ -49,7 +47,7 @@ final class SnapshotSimulator {
         new MembershipAt(EntryId.ZERO, initial));
   }
 
-  /** Returns the requested chunk of the newest snapshot, with dummy contents. */
+  /// Returns the requested chunk of the newest snapshot, with dummy contents.
   Message.SnapshotChunk chunk(TestNode node, Effect.SendSnapshot request) {
     checker.require(
         node.snapshot >= request.atLeast(),
@@ -72,7 +70,7 @@ final class SnapshotSimulator {
         part);
   }
 
-  /** Stores a chunk. A complete snapshot is kept whether or not the core installs it. */
+  /// Stores a chunk. A complete snapshot is kept whether or not the core installs it.
   Input received(TestNode node, Effect.StoreSnapshot from, Message.SnapshotChunk chunk) {
     if (!chunk.id().equals(node.partial)) {
       node.partial = chunk.id();
@@ -95,18 +93,14 @@ final class SnapshotSimulator {
         from.from(), from.term(), from.replication(), meta(chunk.last().index()));
   }
 
-  /**
-   * Corrupts all of a node's snapshots, leaving only its log, term and vote (durability.md rule
-   * P6).
-   */
+  /// Corrupts all of a node's snapshots, leaving only its log, term and vote (durability.md rule
+  /// P6).
   void corrupt(TestNode node) {
     node.hasLostState = node.compactedIndex > 0;
   }
 
-  /**
-   * If the node had lost its state machine's data and the snapshot that it received can restore it,
-   * marks the node as recovered. Returns whether it did.
-   */
+  /// If the node had lost its state machine's data and the snapshot that it received can restore
+  /// it, marks the node as recovered. Returns whether it did.
   boolean tryRestoreState(TestNode node) {
     boolean found =
         node.hasLostState && node.snapshot >= node.compactedIndex && node.receivedChunks == CHUNKS;
@@ -121,9 +115,7 @@ final class SnapshotSimulator {
     node.compactedIndex = index;
   }
 
-  /**
-   * Reconciles the log with the newest snapshot before a core restarts (durability.md rule D-i).
-   */
+  /// Reconciles the log with the newest snapshot before a core restarts (durability.md rule D-i).
   void recover(TestNode node) {
     long index = node.snapshot;
     node.newestSnapshot = null;

@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Tests which index a replica must apply after startup before it serves. */
+/// Tests which index a replica must apply after startup before it serves.
 class StartupCatchUpTrackerTest {
   private static final Member SELF = voter("n1");
   private static final Member LEADER = voter("n2");
@@ -31,7 +31,7 @@ class StartupCatchUpTrackerTest {
     return Member.voter(id, "").withIncarnation(ScenarioCoreHarness.incarnationOf(id));
   }
 
-  /** Delivers the next entry from the leader of term 2. */
+  /// Delivers the next entry from the leader of term 2.
   private void append(long entryTerm, long leaderCommit) {
     EntryId prev = core.status().last();
     EntryId id = new EntryId(prev.index() + 1, entryTerm);

@@ -24,9 +24,9 @@ import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** One core with a minimal runtime: an in-memory log and a simulated disk. */
+/// One core with a minimal runtime: an in-memory log and a simulated disk.
 final class TestNode {
-  /** A disk write of either the term and vote, or entries starting at index {@code first}. */
+  /// A disk write of either the term and vote, or entries starting at index `first`.
   record Write(long number, @Nullable Ballot ballot, long first, List<EntryBatch> entries) {}
 
   record Held(Effect.Send send) {}
@@ -39,21 +39,21 @@ final class TestNode {
   boolean up;
   int bootCount;
 
-  /** The term and vote that survive a restart. */
+  /// The term and vote that survive a restart.
   Ballot durableBallot = Ballot.NONE;
 
   final List<EntryBatch> durableLog = new ArrayList<>();
 
   private final List<EntryBatch> wipedLog = new ArrayList<>();
 
-  /** The current log, including entries that are not yet durable. */
+  /// The current log, including entries that are not yet durable.
   final List<EntryBatch> log = new ArrayList<>();
 
   final ArrayDeque<Write> writes = new ArrayDeque<>();
   final ArrayDeque<Held> held = new ArrayDeque<>();
   final ArrayDeque<Input> followUps = new ArrayDeque<>();
 
-  /** The entries of the message being processed, or null if it has none. */
+  /// The entries of the message being processed, or null if it has none.
   @Nullable EntryBatch received;
 
   Message.@Nullable SnapshotChunk chunk;
@@ -61,13 +61,13 @@ final class TestNode {
   final Map<Long, Integer> proposed = new HashMap<>();
   long durableWrite;
 
-  /** The last index of the newest stored snapshot. */
+  /// The last index of the newest stored snapshot.
   long snapshot;
 
   long compactedIndex;
   @Nullable SnapshotMeta newestSnapshot;
 
-  /** The snapshot being received from a leader, or null. */
+  /// The snapshot being received from a leader, or null.
   @Nullable SnapshotId partial;
 
   int receivedChunks;
@@ -151,7 +151,7 @@ final class TestNode {
     }
   }
 
-  /** Erases all stored state, which gives the node a new incarnation. */
+  /// Erases all stored state, which gives the node a new incarnation.
   void wipe() {
     wipedLog.addAll(durableLog);
     durableLog.clear();
@@ -180,7 +180,7 @@ final class TestNode {
     return log.get((int) index - 1);
   }
 
-  /** Returns whether the entry is durable on this node, or was before the node was wiped. */
+  /// Returns whether the entry is durable on this node, or was before the node was wiped.
   boolean holdsDurably(EntryBatch entry) {
     return holds(durableLog, entry) || holds(wipedLog, entry);
   }
@@ -191,7 +191,7 @@ final class TestNode {
         && entries.get((int) index - 1).termAt(index) == entry.termAt(index);
   }
 
-  /** Appends to memory and queues the write. */
+  /// Appends to memory and queues the write.
   List<EntryBatch> append(long write, long first, List<EntryBatch> entries) {
     while (log.size() >= first) {
       log.removeLast();
@@ -223,11 +223,9 @@ final class TestNode {
         .build();
   }
 
-  /**
-   * Removes and returns the outgoing messages that were waiting for a disk write which has now
-   * completed. Messages from earlier terms are dropped. Adds the recipient of each returned message
-   * to {@code to}.
-   */
+  /// Removes and returns the outgoing messages that were waiting for a disk write which has now
+  /// completed. Messages from earlier terms are dropped. Adds the recipient of each returned
+  /// message to `to`.
   List<Message> releaseHeldMessages(List<Peer> to) {
     List<Message> messages = new ArrayList<>();
     for (int i = held.size(); i > 0; i--) {

@@ -6,7 +6,7 @@ import java.lang.reflect.RecordComponent;
 import org.junit.jupiter.api.Test;
 
 class GroupSettingsTest {
-  /** Uses reflection so that components added later are covered too. */
+  /// Uses reflection so that components added later are covered too.
   @Test
   void withLevelsPreservesOtherSettings() throws ReflectiveOperationException {
     RecordComponent[] components = GroupSettings.class.getRecordComponents();

@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a payload over an array range behaves like one over an entire array. */
+/// Tests that a payload over an array range behaves like one over an entire array.
 class PayloadTest {
   private static final byte[] LETTERS = {'a', 'b', 'c', 'd', 'e'};
   private static final Payload PART = Payload.of(LETTERS, 1, 3);

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Cached reflective access to a record class's components and canonical constructor. */
+/// Cached reflective access to a record class's components and canonical constructor.
 final class RecordReflection {
   private static final ClassValue<RecordReflection> SHAPES =
       new ClassValue<>() {
@@ -28,7 +28,7 @@ final class RecordReflection {
       }
     }
 
-    /** Whether the component's name marks it as a time or duration in nanoseconds. */
+    /// Whether the component's name marks it as a time or duration in nanoseconds.
     boolean isTime() {
       return name.endsWith("Nanos") || name.endsWith("Time") || name.equals("time");
     }

@@ -9,24 +9,22 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Converts records to and from one-line text, {@code Name component=value …}, for core scenarios
- * and traces. An omitted component is read as 0, false, null or empty. Times are written in ms when
- * exact, and are read in any unit.
- *
- * <p>Short forms: entry ID {@code 7@3}, term run {@code 7@3..9@3}, null {@code none}, list {@code
- * [a b]}, nested record {@code Name{…}}, bytes {@code 0x0aff}. A batch shows only indexes, terms
- * and memberships, as in {@code 3@2..4@2+5@3:{n1#a n2}}; other entries are read back as no-ops. A
- * member is {@code id:role#incarnation!priority^level/address}, with default parts omitted. A peer
- * is {@code id#incarnation}, and a removed replica is {@code -incarnation@index}.
- */
+/// Converts records to and from one-line text, `Name component=value …`, for core scenarios and
+/// traces. An omitted component is read as 0, false, null or empty. Times are written in ms when
+/// exact, and are read in any unit.
+///
+/// Short forms: entry ID `7@3`, term run `7@3..9@3`, null `none`, list `[a b]`, nested record
+/// `Name{…}`, bytes `0x0aff`. A batch shows only indexes, terms and memberships, as in
+/// `3@2..4@2+5@3:{n1#a n2}`; other entries are read back as no-ops. A member is
+/// `id:role#incarnation!priority^level/address`, with default parts omitted. A peer is
+/// `id#incarnation`, and a removed replica is `-incarnation@index`.
 public final class RecordText {
-  /** The settings of a membership whose text gives none. Level 1 matches its members' default. */
+  /// The settings of a membership whose text gives none. Level 1 matches its members' default.
   public static final GroupSettings IMPLICIT_SETTINGS = GroupSettings.defaults().withLevels(1, 1);
 
   private RecordText() {}
 
-  /** Formats a record as one line. */
+  /// Formats a record as one line.
   public static String write(Object record) {
     StringBuilder out = new StringBuilder();
     RecordReflection shape = RecordReflection.of(record.getClass());
@@ -35,20 +33,16 @@ public final class RecordText {
     return out.toString();
   }
 
-  /**
-   * Parses a line.
-   *
-   * @param type a record class, or a sealed interface of records
-   * @throws IllegalArgumentException if the line is malformed
-   */
+  /// Parses a line.
+  ///
+  /// @param type a record class, or a sealed interface of records
+  /// @throws IllegalArgumentException if the line is malformed
   public static <T> T read(String line, Class<T> type) {
     return type.cast(new RecordTextParser(line).record(type));
   }
 
-  /**
-   * Returns the record classes that a sealed interface permits, by simple name. A record class maps
-   * to itself.
-   */
+  /// Returns the record classes that a sealed interface permits, by simple name. A record class
+  /// maps to itself.
   public static Map<String, Class<?>> namesOf(Class<?> type) {
     Map<String, Class<?>> names = new TreeMap<>();
     if (type.isRecord()) {
@@ -134,7 +128,7 @@ public final class RecordText {
     }
   }
 
-  /** Writes term runs, splitting them after each membership entry. */
+  /// Writes term runs, splitting them after each membership entry.
   private static void writeEntries(StringBuilder out, EntryBatch batch) {
     if (batch.isEmpty()) {
       out.append("[]");

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** A recursive-descent parser for the {@link RecordText} format. */
+/// A recursive-descent parser for the [RecordText] format.
 final class RecordTextParser {
   private final String text;
   private int at;
@@ -18,7 +18,7 @@ final class RecordTextParser {
     this.text = text;
   }
 
-  /** Parses the entire line as one record. */
+  /// Parses the entire line as one record.
   Object record(Class<?> type) {
     Object record = components(shapeOf(token(), type));
     skipSpaces();
@@ -37,7 +37,7 @@ final class RecordTextParser {
     return RecordReflection.of(found);
   }
 
-  /** Parses {@code name=value} pairs up to a closing brace or the end of the line. */
+  /// Parses `name=value` pairs up to a closing brace or the end of the line.
   private Object components(RecordReflection shape) {
     List<RecordReflection.Component> components = shape.components();
     @Nullable Object[] values = new Object[components.size()];

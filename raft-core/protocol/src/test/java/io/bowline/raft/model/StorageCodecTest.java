@@ -12,13 +12,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Tests that {@link Codec#forStorage} changes nothing for a codec that was written without it. */
+/// Tests that [Codec#forStorage] changes nothing for a codec that was written without it.
 class StorageCodecTest {
   private static final Codec<String> PLAIN = Codec.utf8();
   private static final Codec<String> VERSIONED =
       Codec.of(text -> PLAIN.encode("v1:" + text), StorageCodecTest::decodeVersioned);
 
-  /** Stands for a mock, or for a wrapper whose forwarding methods are generated. */
+  /// Stands for a mock, or for a wrapper whose forwarding methods are generated.
   private record Generated(Supplier<Codec<String>> variant) implements Codec<String> {
     @Override
     public byte[] encode(String text) {

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
-/** Tests that decoding rejects frames with correct checksums but invalid content. */
+/// Tests that decoding rejects frames with correct checksums but invalid content.
 class EntryValidatorTest {
   private static final int FLAGS = 5;
   private static final int RESERVED = 6;
@@ -36,7 +36,7 @@ class EntryValidatorTest {
         .isInstanceOf(CorruptFrameException.class);
   }
 
-  /** A session command shorter than its header would otherwise halt the node when applied. */
+  /// A session command shorter than its header would otherwise halt the node when applied.
   @Test
   void rejectsPayloadThatDoesNotMatchEntryType() throws CorruptFrameException {
     byte[] three = {1, 2, 3};
@@ -91,7 +91,7 @@ class EntryValidatorTest {
     }
   }
 
-  /** Recomputes the header checksum. */
+  /// Recomputes the header checksum.
   private static byte[] withValidChecksum(byte[] bytes) {
     CRC32C crc = new CRC32C();
     crc.update(bytes, 0, HEADER_CRC);

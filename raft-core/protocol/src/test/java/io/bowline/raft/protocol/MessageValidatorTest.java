@@ -9,10 +9,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests the upper bound on replication stream numbers. Without it, one message with a huge number
- * would make a follower ignore all later messages as stale.
- */
+/// Tests the upper bound on replication stream numbers. Without it, one message with a huge number
+/// would make a follower ignore all later messages as stale.
 class MessageValidatorTest {
   private static final NodeId N2 = NodeId.of("n2");
 

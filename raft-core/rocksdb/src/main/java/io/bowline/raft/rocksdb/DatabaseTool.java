@@ -23,11 +23,9 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The command that prints a stopped database's last entry, turns the database into a backup, or
- * prints the tables and rows of either. Runbooks name this class. It is not in the {@code bowline}
- * CLI, because it must run with the service's own version of RocksDB.
- */
+/// The command that prints a stopped database's last entry, turns the database into a backup, or
+/// prints the tables and rows of either. Runbooks name this class. It is not in the `bowline` CLI,
+/// because it must run with the service's own version of RocksDB.
 final class DatabaseTool {
   private static final int PROGRESS_SHIFT = 28; // reports every 256 MiB
   private static final String USAGE =
@@ -58,9 +56,7 @@ final class DatabaseTool {
     System.exit(run(System.out, args));
   }
 
-  /**
-   * Prints tables or rows, in UTF-8 whatever the locale. Returns an exit code like {@link #run}.
-   */
+  /// Prints tables or rows, in UTF-8 whatever the locale. Returns an exit code like [#run].
   static int print(OutputStream json, PrintStream messages, String... args) {
     List<String> words = new ArrayList<>(List.of(args));
     int rowsAt = words.indexOf("--rows");
@@ -85,13 +81,13 @@ final class DatabaseTool {
     }
   }
 
-  /** The message of a {@link FileSystemException} may be only a path. */
+  /// The message of a [FileSystemException] may be only a path.
   private static String describe(Throwable e) {
     boolean isSentence = e instanceof IOException && !(e instanceof FileSystemException);
     return isSentence ? String.valueOf(e.getMessage()) : e.toString();
   }
 
-  /** Checks the path, because opening would create a database. */
+  /// Checks the path, because opening would create a database.
   private static Path requireDatabase(Path directory) throws IOException {
     FileDisk disk = FileDisk.forReading();
     if (!disk.exists(directory.resolve("CURRENT"))) {
@@ -102,7 +98,7 @@ final class DatabaseTool {
     return directory;
   }
 
-  /** Returns the exit code: 0 done, 1 refused or failed, 2 wrong usage. */
+  /// Returns the exit code: 0 done, 1 refused or failed, 2 wrong usage.
   static int run(PrintStream out, String... args) {
     boolean hasLevels = args.length == 4 && (args[2] + " " + args[3]).matches("\\d{1,9} \\d{1,9}");
     if (args.length != 1 && args.length != 2 && !hasLevels) {

@@ -8,13 +8,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * The tables and timer tables of a {@link RocksService}. The collections are never modified.
- *
- * @param isComplete whether the service has called {@link RocksService#tables}. Otherwise it may
- *     use any table, and nothing is checked
- * @param active a timer table is represented by the part that is sorted by the timers' keys
- */
+/// The tables and timer tables of a [RocksService]. The collections are never modified.
+///
+/// @param isComplete whether the service has called [RocksService#tables]. Otherwise it may use any
+///   table, and nothing is checked
+/// @param active a timer table is represented by the part that is sorted by the timers' keys
 record DeclaredTables(boolean isComplete, Map<TableId, Table<?, ?>> active, Set<TableId> retired) {
   static final DeclaredTables NONE = new DeclaredTables(false, Map.of(), Set.of());
 
@@ -54,7 +52,7 @@ record DeclaredTables(boolean isComplete, Map<TableId, Table<?, ?>> active, Set<
     return !isComplete || active.containsKey(id) || retired.contains(id) || id.isBuiltIn();
   }
 
-  /** Implements {@link io.bowline.raft.ServiceDeclaration#tables}. */
+  /// Implements [io.bowline.raft.ServiceDeclaration#tables].
   Map<String, String> keyShapes() {
     Map<String, String> shapes = new HashMap<>();
     if (isComplete) {

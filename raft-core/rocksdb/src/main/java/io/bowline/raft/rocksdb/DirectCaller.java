@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
-/** Stands in for the node in a unit test, and serves as each batch of one command. */
+/// Stands in for the node in a unit test, and serves as each batch of one command.
 final class DirectCaller implements CommittedBatch<Command, Reply> {
   static final Instant FIRST_DATE = Instant.parse("2030-01-01T00:00:00Z");
 
@@ -31,10 +31,10 @@ final class DirectCaller implements CommittedBatch<Command, Reply> {
   private Reply reply = Reply.tick();
   private boolean awaitsReply;
 
-  /** Why the handler of the current command failed, if it was rejected for that. */
+  /// Why the handler of the current command failed, if it was rejected for that.
   private @Nullable Exception commandFailure;
 
-  /** The first exception of a timer before the current command, if it must fail the test. */
+  /// The first exception of a timer before the current command, if it must fail the test.
   private @Nullable TimerFailedException timerFailure;
 
   DirectCaller(RocksStateMachine<Command, Reply> machine, TypedApplication application) {

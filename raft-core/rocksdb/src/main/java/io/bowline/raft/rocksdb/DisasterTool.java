@@ -15,10 +15,8 @@ import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.spi.ToolProvider;
 
-/**
- * The {@link DatabaseProgram} for RocksDB, which opens databases read-only. The CLI brings this
- * class, and runs it in a child JVM with the service's own version of RocksDB.
- */
+/// The [DatabaseProgram] for RocksDB, which opens databases read-only. The CLI brings this class,
+/// and runs it in a child JVM with the service's own version of RocksDB.
 final class DisasterTool implements ToolProvider, DatabaseProgram.Opener {
   private static final String OWN_FILE = "CURRENT|IDENTITY|LOG|MANIFEST-.*|.*\\.sst|set-aside";
 
@@ -44,7 +42,7 @@ final class DisasterTool implements ToolProvider, DatabaseProgram.Opener {
         database, new byte[0], (records, rows) -> reader.read(records, () -> snapshotOf(rows)));
   }
 
-  /** A wrong path must not pass for a corrupt database, because the right one would be ignored. */
+  /// A wrong path must not pass for a corrupt database, because the right one would be ignored.
   private static void requireRocksDb(Path database) throws IOException {
     Disk disk = FileDisk.forReading();
     if (disk.exists(database.resolve("CURRENT"))) {

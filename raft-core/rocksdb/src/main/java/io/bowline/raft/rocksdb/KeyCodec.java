@@ -13,21 +13,19 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Encodes the keys of a {@link Table} so that their bytes sort in the keys' natural order. A plain
- * {@link Codec} does not: {@code Codec.int64()} would put negative numbers last. The encodings are
- * the same in every release. Immutable and thread-safe.
- *
- * <pre>{@code
- * record Posting(String account, long number) {}
- *
- * KeyCodec<Posting> postings =
- *     KeyCodec.pair(
- *         Posting::new, Posting::account, KeyCodec.utf8(), Posting::number, KeyCodec.int64());
- * }</pre>
- *
- * @param <K> the key type
- */
+/// Encodes the keys of a [Table] so that their bytes sort in the keys' natural order. A plain
+/// [Codec] does not: `Codec.int64()` would put negative numbers last. The encodings are the same in
+/// every release. Immutable and thread-safe.
+///
+/// ```java
+/// record Posting(String account, long number) {}
+///
+/// KeyCodec<Posting> postings =
+///     KeyCodec.pair(
+///         Posting::new, Posting::account, KeyCodec.utf8(), Posting::number, KeyCodec.int64());
+/// ```
+///
+/// @param <K> the key type
 public final class KeyCodec<K> {
   private static final int VARIABLE_LENGTH = -1;
 
@@ -38,15 +36,15 @@ public final class KeyCodec<K> {
 
   private final Function<K, byte[]> encoder;
 
-  /** Decodes all remaining bytes of the buffer. */
+  /// Decodes all remaining bytes of the buffer.
   private final Function<ByteBuffer, K> decoder;
 
   private final int length;
 
-  /** Names the encoding. Codecs with equal shapes read each other's keys. */
+  /// Names the encoding. Codecs with equal shapes read each other's keys.
   final String shape;
 
-  /** The codec of the first part, or null unless the keys are pairs. */
+  /// The codec of the first part, or null unless the keys are pairs.
   private final @Nullable KeyCodec<?> firstPart;
 
   private KeyCodec(
@@ -67,11 +65,9 @@ public final class KeyCodec<K> {
     this.length = length;
   }
 
-  /**
-   * Returns a codec for strings, ordered by code point. As in {@link String#getBytes}, an unpaired
-   * surrogate becomes a question mark. From feature level 4, a {@link RocksService} therefore
-   * rejects a command that writes or deletes such a key.
-   */
+  /// Returns a codec for strings, ordered by code point. As in [String#getBytes], an unpaired
+  /// surrogate becomes a question mark. From feature level 4, a [RocksService] therefore rejects a
+  /// command that writes or deletes such a key.
   public static KeyCodec<String> utf8() {
     return new KeyCodec<>(
         "utf8",
@@ -83,7 +79,7 @@ public final class KeyCodec<K> {
         VARIABLE_LENGTH);
   }
 
-  /** Returns a codec for longs, in numeric order. */
+  /// Returns a codec for longs, in numeric order.
   public static KeyCodec<Long> int64() {
     return new KeyCodec<>(
         "int64",
@@ -92,7 +88,7 @@ public final class KeyCodec<K> {
         Long.BYTES);
   }
 
-  /** Returns a codec for ints, in numeric order. */
+  /// Returns a codec for ints, in numeric order.
   public static KeyCodec<Integer> int32() {
     return new KeyCodec<>(
         "int32",
@@ -101,10 +97,8 @@ public final class KeyCodec<K> {
         Integer.BYTES);
   }
 
-  /**
-   * Returns a codec for UUIDs, in the order of their text, so that version 7 sorts by time. {@link
-   * UUID#compareTo} differs, because it compares signed numbers.
-   */
+  /// Returns a codec for UUIDs, in the order of their text, so that version 7 sorts by time.
+  /// [UUID#compareTo] differs, because it compares signed numbers.
   public static KeyCodec<UUID> uuid() {
     int length = 2 * Long.BYTES;
     return new KeyCodec<>(
@@ -118,7 +112,7 @@ public final class KeyCodec<K> {
         length);
   }
 
-  /** Returns a codec for instants, in chronological order and with nanosecond precision. */
+  /// Returns a codec for instants, in chronological order and with nanosecond precision.
   public static KeyCodec<Instant> instant() {
     int length = Long.BYTES + Integer.BYTES;
     return new KeyCodec<>(
@@ -132,20 +126,18 @@ public final class KeyCodec<K> {
         length);
   }
 
-  /** Returns a codec for byte arrays, in unsigned lexicographic order. */
+  /// Returns a codec for byte arrays, in unsigned lexicographic order.
   public static KeyCodec<byte[]> bytes() {
     return new KeyCodec<>("bytes", key -> key, KeyCodec::remaining, VARIABLE_LENGTH);
   }
 
-  /**
-   * Returns a codec for keys with two parts, ordered by the first and then by the second. Either
-   * part may itself be a pair. A key is a prefix of another if their first parts are equal and its
-   * second part is a prefix of the other's. {@link Table.Range#withFirst} scans one first part.
-   *
-   * @param constructor creates a key from its parts
-   * @param first returns a key's first part
-   * @param second returns a key's second part
-   */
+  /// Returns a codec for keys with two parts, ordered by the first and then by the second. Either
+  /// part may itself be a pair. A key is a prefix of another if their first parts are equal and its
+  /// second part is a prefix of the other's. [Table.Range#withFirst] scans one first part.
+  ///
+  /// @param constructor creates a key from its parts
+  /// @param first returns a key's first part
+  /// @param second returns a key's second part
   public static <K, A, B> KeyCodec<K> pair(
       BiFunction<A, B, K> constructor,
       Function<K, A> first,
@@ -163,23 +155,21 @@ public final class KeyCodec<K> {
         firstCodec);
   }
 
-  /**
-   * Returns a codec for another type of key, which it stores as a key of this codec. The bytes,
-   * order and prefixes are those of the stored keys, so an existing table can adopt the result.
-   *
-   * <pre>{@code
-   * KeyCodec<LocalDate> dates = KeyCodec.int64().map(LocalDate::ofEpochDay, LocalDate::toEpochDay);
-   * KeyCodec<Plan> plans = KeyCodec.utf8().map(Plan::valueOf, Plan::name);
-   * KeyCodec<OrderId> orders = KeyCodec.uuid().map(OrderId::new, OrderId::value);
-   * }</pre>
-   *
-   * <p><b>The two functions must be inverses of each other, and must never change.</b> They must
-   * also be pure and thread-safe, and never return null. Map an enum by its name, because a new
-   * constant can change the ordinals. A node halts if {@code fromStored} throws in a command.
-   *
-   * @param fromStored creates a key from its stored form
-   * @param toStored returns a key's stored form
-   */
+  /// Returns a codec for another type of key, which it stores as a key of this codec. The bytes,
+  /// order and prefixes are those of the stored keys, so an existing table can adopt the result.
+  ///
+  /// ```java
+  /// KeyCodec<LocalDate> dates = KeyCodec.int64().map(LocalDate::ofEpochDay, LocalDate::toEpochDay);
+  /// KeyCodec<Plan> plans = KeyCodec.utf8().map(Plan::valueOf, Plan::name);
+  /// KeyCodec<OrderId> orders = KeyCodec.uuid().map(OrderId::new, OrderId::value);
+  /// ```
+  ///
+  /// **The two functions must be inverses of each other, and must never change.** They must also be
+  /// pure and thread-safe, and never return null. Map an enum by its name, because a new constant
+  /// can change the ordinals. A node halts if `fromStored` throws in a command.
+  ///
+  /// @param fromStored creates a key from its stored form
+  /// @param toStored returns a key's stored form
   public <T> KeyCodec<T> map(Function<K, T> fromStored, Function<T, K> toStored) {
     requireNonNull(fromStored, "fromStored");
     requireNonNull(toStored, "toStored");
@@ -191,7 +181,7 @@ public final class KeyCodec<K> {
         firstPart);
   }
 
-  /** The result may be the caller's own array, so it must be copied before it is kept. */
+  /// The result may be the caller's own array, so it must be copied before it is kept.
   byte[] encode(K key) {
     return encoder.apply(requireNonNull(key, "key"));
   }
@@ -200,12 +190,10 @@ public final class KeyCodec<K> {
     return decoder.apply(in);
   }
 
-  /**
-   * Returns the bytes with which exactly the keys of this first part start, or null unless the keys
-   * are pairs.
-   *
-   * @throws ClassCastException if the first part has another type
-   */
+  /// Returns the bytes with which exactly the keys of this first part start, or null unless the
+  /// keys are pairs.
+  ///
+  /// @throws ClassCastException if the first part has another type
   @SuppressWarnings("unchecked") // Every encoder casts its argument.
   byte @Nullable [] encodeFirstPart(Object first) {
     return firstPart == null ? null : ((KeyCodec<Object>) firstPart).encodeDelimited(first);

@@ -20,39 +20,33 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 
-/**
- * Decides whether a handler's exception rejects its command or halts the node.
- *
- * <p>A rejection is safe only if every replica rejects the command too. An exception therefore
- * halts the node if it may depend on this replica's disk, JVM or version of a codec.
- *
- * <p>Owned by the apply stage, except for {@link #metrics}.
- */
+/// Decides whether a handler's exception rejects its command or halts the node.
+///
+/// A rejection is safe only if every replica rejects the command too. An exception therefore halts
+/// the node if it may depend on this replica's disk, JVM or version of a codec.
+///
+/// Owned by the apply stage, except for [#metrics].
 final class RejectionPolicy {
   private static final GuardedLogger LOG = GuardedLogger.of(RejectionPolicy.class);
   private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
-  /**
-   * Must never change, because sessions store it on every replica. The exception's message, and
-   * even its class, can differ between JVMs.
-   */
+  /// Must never change, because sessions store it on every replica. The exception's message, and
+  /// even its class, can differ between JVMs.
   private static final String UNEXPECTED = "the handler threw an exception; see the server's log";
 
-  /** Bounds the search, because a cause chain can be cyclic. */
+  /// Bounds the search, because a cause chain can be cyclic.
   private static final int MAX_CAUSES = 32;
 
-  /** Lists the groups, separated by commas, that reject exceptions whatever their service says. */
+  /// Lists the groups, separated by commas, that reject exceptions whatever their service says.
   static final String PROPERTY = "bowline.rejectingExceptions";
 
-  /** The limits of {@link RocksService#of}. Must never change, because they decide rejections. */
+  /// The limits of [RocksService#of]. Must never change, because they decide rejections.
   private static final long DEFAULT_LIMIT_BYTES = 16 << 20;
 
-  /**
-   * The settings of a service. Each limit holds from its application level until the next one. The
-   * maps hold only the limits that the service has set itself, and are never modified.
-   *
-   * @param hasSafeDefaults whether the service began with {@link RocksService#of}
-   */
+  /// The settings of a service. Each limit holds from its application level until the next one. The
+  /// maps hold only the limits that the service has set itself, and are never modified.
+  ///
+  /// @param hasSafeDefaults whether the service began with [RocksService#of]
   record Rules(
       boolean hasSafeDefaults,
       boolean rejectsUnchecked,
@@ -97,7 +91,7 @@ final class RejectionPolicy {
 
   final Rules rules;
 
-  /** Whether the {@link #PROPERTY} names this group. */
+  /// Whether the [#PROPERTY] names this group.
   private volatile boolean isListed;
 
   private final AtomicLong unexpectedExceptions = new AtomicLong();
@@ -107,7 +101,7 @@ final class RejectionPolicy {
     this.rules = rules;
   }
 
-  /** Reads the {@link #PROPERTY}. Called before the node applies a command. */
+  /// Reads the [#PROPERTY]. Called before the node applies a command.
   void attachGroup(GroupId group) {
     isListed =
         Stream.of(System.getProperty(PROPERTY, "").split(",", -1))
@@ -127,12 +121,10 @@ final class RejectionPolicy {
     return rules.limitsAt(tx.applicationLevel());
   }
 
-  /**
-   * Rolls back the handler's changes and returns the reason, or throws to halt the node.
-   *
-   * @param handler describes the command type or the timer table, each of which is throttled
-   * @param subject describes the command type or the single timer in the log
-   */
+  /// Rolls back the handler's changes and returns the reason, or throws to halt the node.
+  ///
+  /// @param handler describes the command type or the timer table, each of which is throttled
+  /// @param subject describes the command type or the single timer in the log
   String rejectOrThrow(Exception thrown, String handler, String subject, RocksTransaction tx)
       throws Exception {
     Rejection limitExceeded = tx.limitExceeded;
@@ -198,7 +190,7 @@ final class RejectionPolicy {
     }
   }
 
-  /** No caller sees the reason. It is not counted as an exception, because it may be routine. */
+  /// No caller sees the reason. It is not counted as an exception, because it may be routine.
   void logRejectedTimer(String timer, String table, String reason, RocksTransaction tx) {
     long suppressed = throttle("rejections of " + table, tx);
     if (suppressed != LogThrottle.SUPPRESSED) {

@@ -19,22 +19,20 @@ import java.util.function.BinaryOperator;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads and writes the tables for a command. Reads see the writes of this and all earlier commands.
- * The writes stay on the heap until the batch of commands ends, and on a leader until its log has
- * stored the batch. They are then committed together. If an exception fails the batch, none of them
- * is.
- */
+/// Reads and writes the tables for a command. Reads see the writes of this and all earlier
+/// commands. The writes stay on the heap until the batch of commands ends, and on a leader until
+/// its log has stored the batch. They are then committed together. If an exception fails the batch,
+/// none of them is.
 public final class RocksTransaction extends RocksView {
-  /** The most that one command or timer may write and read. */
+  /// The most that one command or timer may write and read.
   record Limits(long writeBytes, long readBytes) {
     static final Limits NONE = new Limits(Long.MAX_VALUE, Long.MAX_VALUE);
   }
 
-  /** Further signals are sent at once, because a needless signal only wakes a watch in vain. */
+  /// Further signals are sent at once, because a needless signal only wakes a watch in vain.
   private static final int MAX_HELD_SIGNALS = 1_000;
 
-  /** About the heap that a row takes. Must never change, because it decides rejections. */
+  /// About the heap that a row takes. Must never change, because it decides rejections.
   private static final long ROW_OVERHEAD_BYTES = 128;
 
   private static final int LOSSLESS_FEATURE_LEVEL = 4;
@@ -47,42 +45,38 @@ public final class RocksTransaction extends RocksView {
   // What the current command has done, which rollback() can still undo. Every command pays for
   // these, so they must grow only with the distinct keys that it writes.
 
-  /** Each key's entry in {@link #changes} before the command first wrote it, or null if none. */
+  /// Each key's entry in [#changes] before the command first wrote it, or null if none.
   private final Map<byte[], @Nullable Optional<byte[]>> overwritten = KeySpan.newMap();
 
-  /** Takes each removed timer out of the gap that it left. */
+  /// Takes each removed timer out of the gap that it left.
   final List<Runnable> timerGapRepairs = new ArrayList<>();
 
   private final Set<String> signals = new LinkedHashSet<>();
 
-  /**
-   * The size of the keys in {@link #overwritten} and of their new values. It does not depend on
-   * earlier commands, because replicas form different batches.
-   */
+  /// The size of the keys in [#overwritten] and of their new values. It does not depend on earlier
+  /// commands, because replicas form different batches.
   private long writtenBytes;
 
-  /** The sum of {@link #writtenBytes} over the finished commands and timers of this batch. */
+  /// The sum of [#writtenBytes] over the finished commands and timers of this batch.
   long keptBytes;
 
-  /**
-   * The size of the rows returned since the latest handler began. A rollback does not reset it,
-   * because the handler may still hold those rows.
-   */
+  /// The size of the rows returned since the latest handler began. A rollback does not reset it,
+  /// because the handler may still hold those rows.
   private long readBytes;
 
-  /** The sum of {@link #readBytes} over this batch's finished handlers, also the rejected ones. */
+  /// The sum of [#readBytes] over this batch's finished handlers, also the rejected ones.
   long batchReadBytes;
 
-  /** Whether the latest timer's handler has set a timer that is already due. */
+  /// Whether the latest timer's handler has set a timer that is already due.
   boolean hasSetDueTimer;
 
-  /** {@link Limits#NONE} unless a handler is running. */
+  /// [Limits#NONE] unless a handler is running.
   private Limits limits = Limits.NONE;
 
   private boolean isInHandler;
   private boolean hasWarned;
 
-  /** Names the command type or the timer table in the log. */
+  /// Names the command type or the timer table in the log.
   private Object handler = "a command";
 
   RocksTransaction(
@@ -96,24 +90,22 @@ public final class RocksTransaction extends RocksView {
     return timerGaps.computeIfAbsent(table, _ -> new TimerGaps());
   }
 
-  /** Returns the names of the timer tables that recent commands have changed. */
+  /// Returns the names of the timer tables that recent commands have changed.
   Set<String> changedTimerTables() {
     return timerGaps.keySet();
   }
 
-  /** Inserts or replaces the key's value, which must not be null. */
+  /// Inserts or replaces the key's value, which must not be null.
   public <K, V> void put(Table<K, V> table, K key, V value) {
     requireUsable(table);
     byte[] storedKey = encodeChecked(table, key);
     write(storedKey, Optional.of(encodeChecked(table, storedKey, value)));
   }
 
-  /**
-   * Inserts the value if the key is absent, and otherwise combines the stored value with it.
-   *
-   * @param combiner receives the stored value and {@code value}; must not return null
-   * @return the key's new value
-   */
+  /// Inserts the value if the key is absent, and otherwise combines the stored value with it.
+  ///
+  /// @param combiner receives the stored value and `value`; must not return null
+  /// @return the key's new value
   public <K, V> V merge(Table<K, V> table, K key, V value, BinaryOperator<V> combiner) {
     Optional<V> stored = get(table, key);
     V merged = stored.isPresent() ? combiner.apply(stored.get(), value) : value;
@@ -121,23 +113,21 @@ public final class RocksTransaction extends RocksView {
     return merged;
   }
 
-  /** Deletes the key and returns its value, if present. {@link #delete} saves the read. */
+  /// Deletes the key and returns its value, if present. [#delete] saves the read.
   public <K, V> Optional<V> remove(Table<K, V> table, K key) {
     Optional<V> stored = get(table, key);
     stored.ifPresent(_ -> delete(table, key));
     return stored;
   }
 
-  /** Deletes the key, if present. */
+  /// Deletes the key, if present.
   public <K> void delete(Table<K, ?> table, K key) {
     requireUsable(table);
     write(encodeChecked(table, key), Optional.empty());
   }
 
-  /**
-   * Earlier releases store such a write, so it is rejected only from feature level 4 on. Outside a
-   * service's handler, it is always stored, because an exception would halt the node.
-   */
+  /// Earlier releases store such a write, so it is rejected only from feature level 4 on. Outside a
+  /// service's handler, it is always stored, because an exception would halt the node.
   @Override
   void onLossyWrite(String problem) {
     super.onLossyWrite(problem);
@@ -187,16 +177,14 @@ public final class RocksTransaction extends RocksView {
     }
   }
 
-  /** Sessions store the reason on every replica, so its text must never change. */
+  /// Sessions store the reason on every replica, so its text must never change.
   private Rejection exceedLimit(String problem) {
     limitExceeded = new Rejection(problem + ": split the work into several commands");
     return limitExceeded;
   }
 
-  /**
-   * Runs a handler with limits on its writes and reads. Above a limit, this method throws even if
-   * the handler caught the rejection, and the caller must clear {@link #limitExceeded}.
-   */
+  /// Runs a handler with limits on its writes and reads. Above a limit, this method throws even if
+  /// the handler caught the rejection, and the caller must clear [#limitExceeded].
   <T> T runLimited(Object name, Limits handlerLimits, Supplier<T> body) {
     handler = name;
     limits = handlerLimits;
@@ -213,12 +201,10 @@ public final class RocksTransaction extends RocksView {
     }
   }
 
-  /**
-   * Undoes the writes, timer changes and signals of the current command so far, for example before
-   * it replies with an error. In a {@link RocksService}, the timers that fired before the command
-   * stay fired, and a timer's handler undoes only its own changes. Later writes are kept. Do not
-   * continue a scan that began before this call. Only the first 1,000 distinct signals are undone.
-   */
+  /// Undoes the writes, timer changes and signals of the current command so far, for example before
+  /// it replies with an error. In a [RocksService], the timers that fired before the command stay
+  /// fired, and a timer's handler undoes only its own changes. Later writes are kept. Do not
+  /// continue a scan that began before this call. Only the first 1,000 distinct signals are undone.
   public void rollback() {
     requireUsable();
     signals.clear();
@@ -230,7 +216,7 @@ public final class RocksTransaction extends RocksView {
     timerGapRepairs.clear();
   }
 
-  /** Ends a command or a timer: sends its signals, and puts its writes beyond a rollback. */
+  /// Ends a command or a timer: sends its signals, and puts its writes beyond a rollback.
   void keepChanges() {
     keptBytes += writtenBytes;
     decodingFailure = null; // Replicas form different batches, so it must not outlast the command.
@@ -241,7 +227,7 @@ public final class RocksTransaction extends RocksView {
     signals.clear();
   }
 
-  /** Wakes the watches whose topic is a prefix of the key; see {@link CommittedBatch#signal}. */
+  /// Wakes the watches whose topic is a prefix of the key; see [CommittedBatch#signal].
   public void signal(String key) {
     requireUsable();
     Objects.requireNonNull(key, "the key of a signal is null");
@@ -252,36 +238,34 @@ public final class RocksTransaction extends RocksView {
     }
   }
 
-  /** Returns the command's {@linkplain CommittedBatch#index log index}. */
+  /// Returns the command's [log index][CommittedBatch#index].
   public long index() {
     requireUsable();
     return batch.index();
   }
 
-  /** Returns the {@linkplain CommittedBatch#term term} of the command's entry. */
+  /// Returns the [term][CommittedBatch#term] of the command's entry.
   public long term() {
     requireUsable();
     return batch.term();
   }
 
-  /** Returns the command's {@linkplain CommittedBatch#timeNanos replicated time}. */
+  /// Returns the command's [replicated time][CommittedBatch#timeNanos].
   @Override
   public long timeNanos() {
     requireUsable();
     return batch.timeNanos();
   }
 
-  /**
-   * Returns the command's date, to the millisecond. It is equal on all replicas and in every
-   * replay, and follows the wall clocks of a majority of the voters. The service must declare
-   * {@link RocksService#usingDates}.
-   *
-   * <p>The date stands still while it is up to a minute ahead of those clocks, and steps back if it
-   * is further ahead. Measure durations with {@link #timeNanos}.
-   *
-   * @throws Rejection below feature level 4, or if no majority of the clocks has agreed since the
-   *     last election
-   */
+  /// Returns the command's date, to the millisecond. It is equal on all replicas and in every
+  /// replay, and follows the wall clocks of a majority of the voters. The service must declare
+  /// [RocksService#usingDates].
+  ///
+  /// The date stands still while it is up to a minute ahead of those clocks, and steps back if it
+  /// is further ahead. Measure durations with [#timeNanos].
+  ///
+  /// @throws Rejection below feature level 4, or if no majority of the clocks has agreed since the
+  ///   last election
   @Override
   public Instant now() {
     requireDateLevel();
@@ -307,7 +291,7 @@ public final class RocksTransaction extends RocksView {
     keepChanges();
   }
 
-  /** Returns the group's {@linkplain CommittedBatch#applicationLevel level} at the command. */
+  /// Returns the group's [level][CommittedBatch#applicationLevel] at the command.
   public int applicationLevel() {
     requireUsable();
     return batch.applicationLevel();

@@ -30,11 +30,9 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads the tables. A view and its streams are valid only during the call that received the view,
- * and only on that thread. A storage error is thrown as an {@link UncheckedIOException} whose cause
- * is a {@link io.bowline.raft.disk.StorageException}.
- */
+/// Reads the tables. A view and its streams are valid only during the call that received the view,
+/// and only on that thread. A storage error is thrown as an [UncheckedIOException] whose cause is a
+/// [io.bowline.raft.disk.StorageException].
 public sealed class RocksView permits RocksTransaction {
   record DecodingFailure(Table<?, ?> table, Throwable cause) {
     UndecodableRowException toException() {
@@ -42,7 +40,7 @@ public sealed class RocksView permits RocksTransaction {
     }
   }
 
-  /** Has one row, after the first correction of the date. */
+  /// Has one row, after the first correction of the date.
   static final Table<String, GroupDate> DATE =
       new Table<>(TableId.BUILT_IN_PREFIX + "date", KeyCodec.utf8(), GroupDate.CODEC);
 
@@ -50,29 +48,27 @@ public sealed class RocksView permits RocksTransaction {
   private final BooleanSupplier cancelled;
   private final QueryClock clock;
 
-  /** The writes of earlier batches that wait for the log. They hide the stored values. */
+  /// The writes of earlier batches that wait for the log. They hide the stored values.
   private final HeldRows held;
 
-  /**
-   * The uncommitted writes, which hide the held and stored values. An empty value is a deletion.
-   */
+  /// The uncommitted writes, which hide the held and stored values. An empty value is a deletion.
   final NavigableMap<byte[], Optional<byte[]>> changes = KeySpan.newMap();
 
-  /** The first storage error or forbidden use of a table, which the application may have caught. */
+  /// The first storage error or forbidden use of a table, which the application may have caught.
   private @Nullable RuntimeException failure;
 
-  /** Why a key or value did not decode for the current command, which may have caught it. */
+  /// Why a key or value did not decode for the current command, which may have caught it.
   @Nullable DecodingFailure decodingFailure;
 
-  /** Set once the running handler has exceeded a limit, so that it cannot continue. */
+  /// Set once the running handler has exceeded a limit, so that it cannot continue.
   @Nullable Rejection limitExceeded;
 
   private boolean finished;
 
-  /** Null unless this view serves a query. */
+  /// Null unless this view serves a query.
   private @Nullable QueryHeapGuard heapGuard;
 
-  /** Null unless this view serves a handler. */
+  /// Null unless this view serves a handler.
   private @Nullable TableChecker checker;
 
   RocksView(Engine.Reader reader, BooleanSupplier cancelled) {
@@ -88,25 +84,20 @@ public sealed class RocksView permits RocksTransaction {
     changes.keySet().removeIf(key -> held.get(key) != null); // a held write is newer
   }
 
-  /**
-   * Returns the replicated time, the clock of {@link TimerTable}'s deadlines. A command gets its
-   * exact time. A query gets an estimate, which can be past a deadline whose timer has not fired;
-   * see {@link io.bowline.raft.QueryableStateMachine#attachClock}.
-   */
+  /// Returns the replicated time, the clock of [TimerTable]'s deadlines. A command gets its exact
+  /// time. A query gets an estimate, which can be past a deadline whose timer has not fired; see
+  /// [io.bowline.raft.QueryableStateMachine#attachClock].
   public long timeNanos() {
     requireUsable();
     return clock.timeNanos().getAsLong();
   }
 
-  /**
-   * Returns the date, to the millisecond. A command gets its {@linkplain RocksTransaction#now exact
-   * date}. A query gets an estimate, which differs between replicas, can step back, and can be past
-   * an instant whose timer has not fired. If this host sees no majority of agreeing clocks, the
-   * estimate can lag by as long as the group was down.
-   *
-   * @throws Rejection if there is no estimate, as in a service without {@link
-   *     RocksService#usingDates}
-   */
+  /// Returns the date, to the millisecond. A command gets its [exact date][RocksTransaction#now]. A
+  /// query gets an estimate, which differs between replicas, can step back, and can be past an
+  /// instant whose timer has not fired. If this host sees no majority of agreeing clocks, the
+  /// estimate can lag by as long as the group was down.
+  ///
+  /// @throws Rejection if there is no estimate, as in a service without [RocksService#usingDates]
   public Instant now() {
     GroupDate stored = storedDate();
     OptionalLong agreed = clock.agreedMillis().get();
@@ -122,13 +113,13 @@ public sealed class RocksView permits RocksTransaction {
     return get(DATE, "").orElse(null);
   }
 
-  /** Returns null unless the leader of this term has corrected the date. */
+  /// Returns null unless the leader of this term has corrected the date.
   final @Nullable GroupDate dateIn(long term) {
     GroupDate stored = storedDate();
     return stored != null && stored.term() == term ? stored : null;
   }
 
-  /** Returns the key's value, or empty if the table does not contain the key. */
+  /// Returns the key's value, or empty if the table does not contain the key.
   public final <K, V> Optional<V> get(Table<K, V> table, K key) {
     requireUsable(table);
     byte[] encoded = table.encodeKey(key);
@@ -161,30 +152,28 @@ public sealed class RocksView permits RocksTransaction {
         : Optional.of(requireNonNull(decoded, Table.DECODED_NULL));
   }
 
-  /** Returns whether the running handler has written the key. */
+  /// Returns whether the running handler has written the key.
   boolean isOwnWrite(byte[] key) {
     return false;
   }
 
-  /** Returns all entries in ascending key order. See {@link #scan(Table.Range)}. */
+  /// Returns all entries in ascending key order. See [#scan(Table.Range)].
   public final <K, V> Stream<Map.Entry<K, V>> scan(Table<K, V> table) {
     return scan(table.range());
   }
 
-  /** Returns the entries whose keys start with the prefix. See {@link #scan(Table.Range)}. */
+  /// Returns the entries whose keys start with the prefix. See [#scan(Table.Range)].
   public final <K, V> Stream<Map.Entry<K, V>> scan(Table<K, V> table, K prefix) {
     return scan(table.range().withPrefix(prefix));
   }
 
-  /**
-   * Returns the entries of a range, in its order. The stream is lazy, uses bounded memory and need
-   * not be closed. A transaction may write while it scans, and the scan sees the writes to keys
-   * that it has not reached. In a command or timer, each returned row counts against the
-   * {@linkplain RocksService#maxReadBytes(int, long) read limit}.
-   *
-   * <p>RocksDB steps over recently deleted keys one by one. In a table that serves as a queue,
-   * store the position of the head and scan {@linkplain Table.Range#from from} there.
-   */
+  /// Returns the entries of a range, in its order. The stream is lazy, uses bounded memory and need
+  /// not be closed. A transaction may write while it scans, and the scan sees the writes to keys
+  /// that it has not reached. In a command or timer, each returned row counts against the [read
+  /// limit][RocksService#maxReadBytes(int, long)].
+  ///
+  /// RocksDB steps over recently deleted keys one by one. In a table that serves as a queue, store
+  /// the position of the head and scan [from][Table.Range#from] there.
   public final <K, V> Stream<Map.Entry<K, V>> scan(Table.Range<K, V> range) {
     requireUsable(range.table);
     return entries(range.span)
@@ -194,7 +183,7 @@ public sealed class RocksView permits RocksTransaction {
         });
   }
 
-  /** Like {@link #scan(Table.Range)}, but returns only the keys, and decodes no values. */
+  /// Like [#scan(Table.Range)], but returns only the keys, and decodes no values.
   public final <K> Stream<K> keys(Table.Range<K, ?> range) {
     requireUsable(range.table);
     return entries(range.span)
@@ -204,11 +193,9 @@ public sealed class RocksView permits RocksTransaction {
         });
   }
 
-  /**
-   * Called before a row is decoded for the caller, whether it is stored, cached or uncommitted.
-   * Replicas differ in where they find a row and in how far they read ahead, but not in these
-   * calls. Only a transaction counts them.
-   */
+  /// Called before a row is decoded for the caller, whether it is stored, cached or uncommitted.
+  /// Replicas differ in where they find a row and in how far they read ahead, but not in these
+  /// calls. Only a transaction counts them.
   void countReturnedRow(int keyBytes, int valueBytes) {}
 
   final <S, T> T decode(Table<?, ?> table, Function<S, T> decoder, S stored) {
@@ -234,7 +221,7 @@ public sealed class RocksView permits RocksTransaction {
     check(tables -> tables.onUse(table.id));
   }
 
-  /** Encodes a key that is about to be written or deleted. */
+  /// Encodes a key that is about to be written or deleted.
   final <K> byte[] encodeChecked(Table<K, ?> table, K key) {
     return LossyWrites.handledBy(problem -> onLossyWrite(table + " cannot store a key: " + problem))
         .call(() -> table.encodeKey(key));
@@ -258,12 +245,12 @@ public sealed class RocksView permits RocksTransaction {
     return (V) new String(text.getBytes(UTF_8), UTF_8);
   }
 
-  /** Called for a key or a value that would read back changed. It is stored if this returns. */
+  /// Called for a key or a value that would read back changed. It is stored if this returns.
   void onLossyWrite(String problem) {
     check(tables -> tables.onLossyWrite(problem));
   }
 
-  /** Records a failed check, so that a handler cannot hide it by catching the exception. */
+  /// Records a failed check, so that a handler cannot hide it by catching the exception.
   private void check(Consumer<TableChecker> check) {
     if (checker != null) {
       try {
@@ -292,7 +279,7 @@ public sealed class RocksView permits RocksTransaction {
     }
   }
 
-  /** Makes reads fail when the heap is almost full. Only for a query. */
+  /// Makes reads fail when the heap is almost full. Only for a query.
   final void guardHeap() {
     heapGuard = new QueryHeapGuard();
   }
@@ -303,16 +290,14 @@ public sealed class RocksView permits RocksTransaction {
     }
   }
 
-  /** Makes all later use fail. */
+  /// Makes all later use fail.
   final void finish() {
     finished = true;
   }
 
-  /**
-   * Merges pages of stored entries with the held and uncommitted writes. It looks at the writes
-   * anew for each entry, so its result does not depend on which earlier commands have been
-   * committed.
-   */
+  /// Merges pages of stored entries with the held and uncommitted writes. It looks at the writes
+  /// anew for each entry, so its result does not depend on which earlier commands have been
+  /// committed.
   private final class Scan implements Spliterator<Map.Entry<byte[], byte[]>> {
     private static final int MAX_PAGE_ENTRIES = 4096;
 
@@ -320,10 +305,10 @@ public sealed class RocksView permits RocksTransaction {
     private KeySpan remaining;
     private boolean moreStored = true;
 
-    /** Kept until the scan has passed it, because a search skips the rows of later batches. */
+    /// Kept until the scan has passed it, because a search skips the rows of later batches.
     private Map.@Nullable Entry<byte[], Optional<byte[]>> nextHeld;
 
-    /** Grows with each page, because many scans want only their first entry. */
+    /// Grows with each page, because many scans want only their first entry.
     private int pageEntries;
 
     Scan(KeySpan span) {

@@ -11,10 +11,8 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 
-/**
- * The handlers of a {@link RocksService}. The maps are sorted by name, so that the order of the
- * declarations cannot affect the state, and are never modified.
- */
+/// The handlers of a [RocksService]. The maps are sorted by name, so that the order of the
+/// declarations cannot affect the state, and are never modified.
 record ServiceHandlers(
     SortedMap<String, CommandHandler<?, ?>> commands,
     SortedMap<String, RocksQuery<?, ?>> queries,

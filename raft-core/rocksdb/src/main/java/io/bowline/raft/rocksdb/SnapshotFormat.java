@@ -15,16 +15,14 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The format of snapshots, which is also the canonical form: equal tables write equal bytes.
- * Bowline's records are omitted, and the node adds the checksums. Integers are big-endian.
- *
- * <pre>
- * int magic, int version
- * for each entry, in ascending order of keys: int length, key, int length, value
- * int -1
- * </pre>
- */
+/// The format of snapshots, which is also the canonical form: equal tables write equal bytes.
+/// Bowline's records are omitted, and the node adds the checksums. Integers are big-endian.
+///
+/// ```
+/// int magic, int version
+/// for each entry, in ascending order of keys: int length, key, int length, value
+/// int -1
+/// ```
 final class SnapshotFormat {
   static final int VERSION = 1;
 
@@ -57,7 +55,7 @@ final class SnapshotFormat {
     out.flush();
   }
 
-  /** Checks the header at once, so that a foreign snapshot is refused before data is deleted. */
+  /// Checks the header at once, so that a foreign snapshot is refused before data is deleted.
   static Engine.EntrySource read(InputStream stream) throws IOException {
     DataInputStream in = new DataInputStream(new BufferedInputStream(stream, BUFFER_BYTES));
     if (in.readInt() != MAGIC) {

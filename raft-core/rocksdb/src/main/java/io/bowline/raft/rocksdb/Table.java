@@ -9,16 +9,14 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Map;
 
-/**
- * Names a sorted map in the database, and gives the types of its keys and values. Declare it as a
- * constant, and pass it to {@link RocksService#of}. A table needs no creation, and is empty until a
- * command writes to it. Immutable and thread-safe.
- *
- * @param <K> the key type
- * @param <V> the value type
- */
+/// Names a sorted map in the database, and gives the types of its keys and values. Declare it as a
+/// constant, and pass it to [RocksService#of]. A table needs no creation, and is empty until a
+/// command writes to it. Immutable and thread-safe.
+///
+/// @param <K> the key type
+/// @param <V> the value type
 public final class Table<K, V> {
-  /** Becomes a rejection's reason, so it must never change. */
+  /// Becomes a rejection's reason, so it must never change.
   static final String HALF_PAIR =
       "UTF-8 would turn half a surrogate pair into '?'. Cut strings only between code points";
 
@@ -26,10 +24,10 @@ public final class Table<K, V> {
 
   private final String name;
 
-  /** For a part of a timer table, identifies the whole. */
+  /// For a part of a timer table, identifies the whole.
   final TableId id;
 
-  /** Starts every stored key of this table: the name and a zero byte. */
+  /// Starts every stored key of this table: the name and a zero byte.
   private final byte[] keyPrefix;
 
   private final KeyCodec<K> keys;
@@ -43,15 +41,13 @@ public final class Table<K, V> {
     this.values = Codec.withStorageFallback(requireNonNull(values, "values"));
   }
 
-  /**
-   * Declares a table.
-   *
-   * @param name 1 to 64 ASCII letters, digits, dots, dashes or underscores. It identifies the
-   *     stored data, so it must be unique in the application and must never change
-   * @param values must encode equal values identically on every replica, and decode the values of
-   *     earlier versions of the application. See also {@link Codec#forStorage}
-   * @throws IllegalArgumentException if the name is invalid, or {@link Codec#checkType} fails
-   */
+  /// Declares a table.
+  ///
+  /// @param name 1 to 64 ASCII letters, digits, dots, dashes or underscores. It identifies the
+  ///   stored data, so it must be unique in the application and must never change
+  /// @param values must encode equal values identically on every replica, and decode the values of
+  ///   earlier versions of the application. See also [Codec#forStorage]
+  /// @throws IllegalArgumentException if the name is invalid, or [Codec#checkType] fails
   public static <K, V> Table<K, V> of(String name, KeyCodec<K> keys, Codec<V> values) {
     return new Table<>(requireValidName(name), keys, values);
   }
@@ -66,7 +62,7 @@ public final class Table<K, V> {
     return name;
   }
 
-  /** Returns the range of all keys, in ascending order. */
+  /// Returns the range of all keys, in ascending order.
   public Range<K, V> range() {
     return new Range<>(this, KeySpan.startingWith(keyPrefix));
   }
@@ -113,7 +109,7 @@ public final class Table<K, V> {
     return keys.decode(ByteBuffer.wrap(key).position(keyPrefix.length));
   }
 
-  /** Throws if this table's codecs cannot have written the stored row. */
+  /// Throws if this table's codecs cannot have written the stored row.
   void requireDecodable(Map.Entry<byte[], byte[]> stored) {
     if (!Arrays.equals(encodeKey(decode(stored).getKey()), stored.getKey())) {
       throw new IllegalArgumentException("the key is not of type " + keyShape());
@@ -129,17 +125,15 @@ public final class Table<K, V> {
     return "table '" + name + "'";
   }
 
-  /**
-   * A range of a table's keys and a direction, for {@link RocksView#scan(Table.Range)}. Each bound
-   * narrows the range, and refers to ascending order even if the range is reversed. Immutable.
-   *
-   * <pre>{@code
-   * view.scan(BALANCES.range().withPrefix("eu/").after(lastSeen)).limit(100).toList();
-   * }</pre>
-   *
-   * @param <K> the key type
-   * @param <V> the value type
-   */
+  /// A range of a table's keys and a direction, for [RocksView#scan(Table.Range)]. Each bound
+  /// narrows the range, and refers to ascending order even if the range is reversed. Immutable.
+  ///
+  /// ```java
+  /// view.scan(BALANCES.range().withPrefix("eu/").after(lastSeen)).limit(100).toList();
+  /// ```
+  ///
+  /// @param <K> the key type
+  /// @param <V> the value type
   public static final class Range<K, V> {
     final Table<K, V> table;
     final KeySpan span;
@@ -149,24 +143,22 @@ public final class Table<K, V> {
       this.span = span;
     }
 
-    /** Keeps the keys that start with the prefix. A number is a prefix only of itself. */
+    /// Keeps the keys that start with the prefix. A number is a prefix only of itself.
     public Range<K, V> withPrefix(K prefix) {
       return startingWith(table.encodeKey(prefix));
     }
 
-    /**
-     * Keeps the keys whose first part equals {@code first}. Without it, a bound such as {@link
-     * #after} lets a scan run on into the next first part.
-     *
-     * <pre>{@code
-     * view.scan(POSTINGS.range().withFirst("ada").after(lastSeen)).limit(100).toList();
-     * }</pre>
-     *
-     * @param first a key of the first codec that was passed to {@link KeyCodec#pair}
-     * @return the narrower range
-     * @throws IllegalArgumentException if the keys are not pairs, or if their first part has
-     *     another type
-     */
+    /// Keeps the keys whose first part equals `first`. Without it, a bound such as [#after] lets a
+    /// scan run on into the next first part.
+    ///
+    /// ```java
+    /// view.scan(POSTINGS.range().withFirst("ada").after(lastSeen)).limit(100).toList();
+    /// ```
+    ///
+    /// @param first a key of the first codec that was passed to [KeyCodec#pair]
+    /// @return the narrower range
+    /// @throws IllegalArgumentException if the keys are not pairs, or if their first part has
+    ///   another type
     public Range<K, V> withFirst(Object first) {
       return startingWith(table.encodeFirstPart(first));
     }
@@ -176,27 +168,27 @@ public final class Table<K, V> {
       return new Range<>(table, span.from(matching.start).before(matching.end));
     }
 
-    /** Keeps the keys that are greater than or equal to {@code key}. */
+    /// Keeps the keys that are greater than or equal to `key`.
     public Range<K, V> from(K key) {
       return new Range<>(table, span.from(table.encodeKey(key)));
     }
 
-    /** Keeps the keys that are greater than {@code key}. */
+    /// Keeps the keys that are greater than `key`.
     public Range<K, V> after(K key) {
       return new Range<>(table, span.from(KeySpan.successor(table.encodeKey(key))));
     }
 
-    /** Keeps the keys that are less than {@code key}. */
+    /// Keeps the keys that are less than `key`.
     public Range<K, V> before(K key) {
       return new Range<>(table, span.before(table.encodeKey(key)));
     }
 
-    /** Keeps the keys that are less than or equal to {@code key}. */
+    /// Keeps the keys that are less than or equal to `key`.
     public Range<K, V> through(K key) {
       return new Range<>(table, span.before(KeySpan.successor(table.encodeKey(key))));
     }
 
-    /** Returns the same keys in the opposite order. */
+    /// Returns the same keys in the opposite order.
     public Range<K, V> reversed() {
       return new Range<>(table, span.reversed());
     }

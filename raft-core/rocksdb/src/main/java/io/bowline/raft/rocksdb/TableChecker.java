@@ -22,26 +22,21 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/**
- * Checks one database against the tables that its service declares. It finds four mistakes:
- *
- * <ol>
- *   <li>A stored table is not declared, as after a rename. The replica is refused.
- *   <li>A row does not decode, in a sample or in a comparison of the replicas. This is only
- *       reported, because one bad row would otherwise keep every node from starting after a power
- *       cut.
- *   <li>A handler uses an undeclared table. On disk this is only reported, because throwing on the
- *       upgraded members alone would make them diverge. In memory it fails the test.
- *   <li>A handler writes a value that does not decode, or that would read back changed. This is
- *       checked only in memory, where it fails the test. Without declared tables the former is only
- *       reported, because a correct service may never read a table with the codec that wrote it.
- * </ol>
- *
- * <p>All of its own reads are {@linkplain Engine#probe probes}, so the work depends on the number
- * of tables and not of rows. A probe without an answer proves nothing, and passes.
- *
- * <p>Thread-safe.
- */
+/// Checks one database against the tables that its service declares. It finds four mistakes:
+///
+/// 1. A stored table is not declared, as after a rename. The replica is refused.
+/// 2. A row does not decode, in a sample or in a comparison of the replicas. This is only reported,
+///    because one bad row would otherwise keep every node from starting after a power cut.
+/// 3. A handler uses an undeclared table. On disk this is only reported, because throwing on the
+///    upgraded members alone would make them diverge. In memory it fails the test.
+/// 4. A handler writes a value that does not decode, or that would read back changed. This is
+///    checked only in memory, where it fails the test. Without declared tables the former is only
+///    reported, because a correct service may never read a table with the codec that wrote it.
+///
+/// All of its own reads are [probes][Engine#probe], so the work depends on the number of tables and
+/// not of rows. A probe without an answer proves nothing, and passes.
+///
+/// Thread-safe.
 final class TableChecker {
   static final String ALLOW_PROPERTY = "bowline.allowUndeclaredTables";
 
@@ -63,7 +58,7 @@ final class TableChecker {
     }
   }
 
-  /** One bad row of each table that has one. Guarded by this object. */
+  /// One bad row of each table that has one. Guarded by this object.
   private final SortedMap<TableId, BadRow> badRows = new TreeMap<>();
 
   TableChecker(Engine engine, DeclaredTables declared, boolean failsOnUse) {
@@ -72,7 +67,7 @@ final class TableChecker {
     this.failsOnUse = failsOnUse;
   }
 
-  /** Called for every read and write of a handler. */
+  /// Called for every read and write of a handler.
   void onUse(TableId id) {
     if (declared.allowsUse(id)) {
       return;
@@ -85,7 +80,7 @@ final class TableChecker {
     }
   }
 
-  /** Called for every row that a handler writes. */
+  /// Called for every row that a handler writes.
   void onWrite(Table<?, ?> table, byte[] storedKey, byte[] storedValue) {
     if (failsOnUse && !reportedUndecodable.contains(table.id)) {
       checkDecoding(table, "key", () -> table.decodeKey(storedKey));
@@ -93,10 +88,8 @@ final class TableChecker {
     }
   }
 
-  /**
-   * Called when a handler's key or value would read back changed, as a map with a comparator does.
-   * A test fails instead of seeing a rejection, which it could mistake for an intended one.
-   */
+  /// Called when a handler's key or value would read back changed, as a map with a comparator does.
+  /// A test fails instead of seeing a rejection, which it could mistake for an intended one.
   void onLossyWrite(String problem) {
     if (failsOnUse) {
       throw new IllegalStateException(problem);
@@ -130,7 +123,7 @@ final class TableChecker {
             : "");
   }
 
-  /** Implements {@link io.bowline.raft.DurableState#checkStoredTables}. */
+  /// Implements [io.bowline.raft.DurableState#checkStoredTables].
   synchronized Optional<String> checkStored() {
     if (!declared.isComplete()) {
       return Optional.empty();
@@ -186,7 +179,7 @@ final class TableChecker {
             + "=true, and follow docs/operations/diverged.md#during-an-upgrade");
   }
 
-  /** Searches only between the known tables, so that their deleted keys cost nothing. */
+  /// Searches only between the known tables, so that their deleted keys cost nothing.
   private Set<TableId> findUnknownTables() {
     Set<TableId> known = new TreeSet<>(declared.active().keySet());
     // Older members would still fire the timers of a retired table, so it must have none.
@@ -225,11 +218,9 @@ final class TableChecker {
     }
   }
 
-  /**
-   * Returns whether a table's rows forbid the start. A drained timer table keeps a bookkeeping row,
-   * which does not count. A drained call table counts until it is retired, because the other
-   * members may start its next call at any time.
-   */
+  /// Returns whether a table's rows forbid the start. A drained timer table keeps a bookkeeping
+  /// row, which does not count. A drained call table counts until it is retired, because the other
+  /// members may start its next call at any time.
   private boolean isInUse(TableId id) {
     String calls = id.callTableName();
     if (!id.isTimerTable() || (calls != null && !declared.retired().contains(id))) {
@@ -241,7 +232,7 @@ final class TableChecker {
     return head != null && !head.isEmpty();
   }
 
-  /** Updates the table's entry in {@link #badRows}, unless none of its rows can be read. */
+  /// Updates the table's entry in [#badRows], unless none of its rows can be read.
   private void sample(Table<?, ?> table) {
     KeySpan all = table.range().span;
     BadRow known = badRows.get(table.id);
@@ -259,7 +250,7 @@ final class TableChecker {
     }
   }
 
-  /** Returns a check for the rows of one scan, which records the first bad row of each table. */
+  /// Returns a check for the rows of one scan, which records the first bad row of each table.
   Consumer<Map.Entry<byte[], byte[]>> newScanCheck() {
     if (!declared.isComplete()) {
       return _ -> {};
@@ -273,7 +264,7 @@ final class TableChecker {
     };
   }
 
-  /** Returns whether the row decodes, and records it otherwise. */
+  /// Returns whether the row decodes, and records it otherwise.
   private boolean checkRow(Table<?, ?> table, Map.Entry<byte[], byte[]> row) {
     Throwable thrown = UserCodeGuard.attempt(() -> table.requireDecodable(row));
     if (thrown != null) {
@@ -289,7 +280,7 @@ final class TableChecker {
     return thrown == null;
   }
 
-  /** Implements {@link io.bowline.raft.DurableState#tableProblem}. */
+  /// Implements [io.bowline.raft.DurableState#tableProblem].
   synchronized Optional<String> problem() {
     // Sample again, because a command may have replaced or deleted the bad rows.
     List.copyOf(badRows.keySet()).forEach(id -> sample(requireNonNull(declared.active().get(id))));

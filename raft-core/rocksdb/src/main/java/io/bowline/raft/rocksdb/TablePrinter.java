@@ -27,11 +27,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Prints the tables of a backup or a stopped database, or the rows of one table, as one JSON object
- * a line. Equal states give equal output. It holds one row at a time, and needs none of the
- * service's classes.
- */
+/// Prints the tables of a backup or a stopped database, or the rows of one table, as one JSON
+/// object a line. Equal states give equal output. It holds one row at a time, and needs none of the
+/// service's classes.
 final class TablePrinter {
   private static final int PROGRESS_SHIFT = 28; // reports every 256 MiB
 
@@ -41,7 +39,7 @@ final class TablePrinter {
   private final Writer out;
   private final PrintStream messages;
 
-  /** The table whose rows are printed, or null to summarize all tables. */
+  /// The table whose rows are printed, or null to summarize all tables.
   private final @Nullable String selected;
 
   private final boolean hexOnly;
@@ -134,7 +132,7 @@ final class TablePrinter {
     }
   }
 
-  /** Splits the next stored key at its first zero byte, which ends the table's name. */
+  /// Splits the next stored key at its first zero byte, which ends the table's name.
   private @Nullable Row next(EntrySource rows) throws IOException {
     Map.Entry<byte[], byte[]> entry = rows.next();
     if (entry == null) {
@@ -161,7 +159,7 @@ final class TablePrinter {
     out.write("{" + String.join(",", fields) + "}\n");
   }
 
-  /** Hexadecimal gets another field name, so that it cannot be mistaken for text. */
+  /// Hexadecimal gets another field name, so that it cannot be mistaken for text.
   private String textOrHex(String name, byte[] bytes) {
     try {
       return hexOnly

@@ -6,20 +6,18 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 
-/**
- * Remembers ranges of a {@link TimerTable}'s queue that hold no timer. Every renewal leaves a
- * tombstone, and RocksDB would step over them all whenever it looks for the next timer.
- *
- * <p>The gaps follow the open transaction. They are never stored, and forgetting one costs only
- * time, so replicas need not agree on them. Owned by the thread that applies commands.
- */
+/// Remembers ranges of a [TimerTable]'s queue that hold no timer. Every renewal leaves a tombstone,
+/// and RocksDB would step over them all whenever it looks for the next timer.
+///
+/// The gaps follow the open transaction. They are never stored, and forgetting one costs only time,
+/// so replicas need not agree on them. Owned by the thread that applies commands.
 final class TimerGaps {
   private static final int MAX_GAPS = 512;
 
-  /** Maps each start to its exclusive end. Invariant: no two gaps touch, and none holds a timer. */
+  /// Maps each start to its exclusive end. Invariant: no two gaps touch, and none holds a timer.
   private final NavigableMap<Slot, Slot> gaps = new TreeMap<>();
 
-  /** Records that there is no timer from {@code start} to just before {@code end}. */
+  /// Records that there is no timer from `start` to just before `end`.
   void add(Slot start, Slot end) {
     Map.Entry<Slot, Slot> before = gaps.lowerEntry(start);
     Slot first = before == null || before.getValue().isBefore(start) ? start : before.getKey();
@@ -37,7 +35,7 @@ final class TimerGaps {
     return (double) gap.getValue().deadline() - gap.getKey().deadline();
   }
 
-  /** Splits the gap around a new timer. Even an empty gap after it keeps a scan from going on. */
+  /// Splits the gap around a new timer. Even an empty gap after it keeps a scan from going on.
   void onTimerAdded(Slot slot) {
     Slot end = skip(slot);
     if (slot.isBefore(end)) {
@@ -46,13 +44,13 @@ final class TimerGaps {
     add(slot.next(), slot.isBefore(end) ? end : slot.next());
   }
 
-  /** Returns the end of the gap that contains the slot, or else the slot. */
+  /// Returns the end of the gap that contains the slot, or else the slot.
   Slot skip(Slot slot) {
     Map.Entry<Slot, Slot> gap = gaps.floorEntry(slot);
     return gap != null && slot.isBefore(gap.getValue()) ? gap.getValue() : slot;
   }
 
-  /** Returns the start of the first gap after the slot. */
+  /// Returns the start of the first gap after the slot.
   Slot nextStart(Slot slot) {
     return Objects.requireNonNullElse(gaps.higherKey(slot), Slot.END);
   }

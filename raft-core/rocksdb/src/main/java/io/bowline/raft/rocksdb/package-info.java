@@ -1,7 +1,5 @@
-/**
- * Replicated services on RocksDB. Start with {@link io.bowline.raft.rocksdb.RocksService}, and see
- * docs/guide/state-machine.md.
- */
+/// Replicated services on RocksDB. Start with [io.bowline.raft.rocksdb.RocksService], and see
+/// docs/guide/state-machine.md.
 @NullMarked
 package io.bowline.raft.rocksdb;
 

@@ -7,20 +7,20 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.stream.Collectors;
 
-/** A service with dates that records each fired timer. Dates are in milliseconds since 1970. */
+/// A service with dates that records each fired timer. Dates are in milliseconds since 1970.
 final class Alarms {
   static final CommandType<Boolean, Long> NOW = CommandType.of("now", Codec.bool(), Codec.int64());
   static final CommandType<Boolean, Boolean> PING =
       CommandType.of("ping", Codec.bool(), Codec.bool());
 
-  /** Sets a timer for the given date, which is also its key. */
+  /// Sets a timer for the given date, which is also its key.
   static final CommandType<Long, Boolean> SET = CommandType.of("set", Codec.int64(), Codec.bool());
 
-  /** Sets a timer with a delay in seconds, which is also its key. */
+  /// Sets a timer with a delay in seconds, which is also its key.
   static final CommandType<Long, Boolean> DELAY =
       CommandType.of("delay", Codec.int64(), Codec.bool());
 
-  /** Lists the keys of the fired timers, in the order of firing. An early one is negative. */
+  /// Lists the keys of the fired timers, in the order of firing. An early one is negative.
   static final QueryType<Boolean, String> FIRED = QueryType.of("fired", Codec.bool(), Codec.utf8());
 
   static final QueryType<Boolean, Long> ESTIMATE =
@@ -30,7 +30,7 @@ final class Alarms {
   static final TimerTable<Long> DELAYS = TimerTable.of("due", KeyCodec.int64());
   static final Table<Long, Long> HISTORY = Table.of("history", KeyCodec.int64(), Codec.int64());
 
-  /** The release before the one with dates. */
+  /// The release before the one with dates.
   static final RocksService WITHOUT_DATES =
       RocksService.of(HISTORY)
           .command(PING, (_, _) -> true)

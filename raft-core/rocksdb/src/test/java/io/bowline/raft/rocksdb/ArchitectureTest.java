@@ -7,7 +7,7 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
-/** Keeps the engine apart from the API (docs/design/architecture.md). */
+/// Keeps the engine apart from the API (docs/design/architecture.md).
 @AnalyzeClasses(
     packages = ArchitectureTest.API,
     importOptions = ImportOption.DoNotIncludeTests.class)

@@ -63,7 +63,7 @@ class CallTableTest {
     return backlog(0).ready().getLast();
   }
 
-  /** Applies an outcome at replicated time zero, as the leader reports it. */
+  /// Applies an outcome at replicated time zero, as the leader reports it.
   private static void report(
       RocksStateMachine<Command, Reply> state, ReadyCall call, @Nullable String result)
       throws Exception {

@@ -28,7 +28,7 @@ class CallsSimTest {
   private static final RocksService WITHOUT_CALLS =
       RocksService.of(SUMS).command(PING, (_, _) -> true);
 
-  /** Few keys, so that late results meet later calls. Some results need a second try. */
+  /// Few keys, so that late results meet later calls. Some results need a second try.
   private static RocksService serviceWithCallsFrom(int level) {
     return RocksService.of(SUMS)
         .applicationLevel(level)

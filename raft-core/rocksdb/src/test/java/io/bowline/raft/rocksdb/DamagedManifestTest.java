@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.FieldSource;
 
-/** Tests which manifests open. An open that spins in native code ignores interrupts. */
+/// Tests which manifests open. An open that spins in native code ignores interrupts.
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class DamagedManifestTest {
   private static final Table<Long, Long> ROWS = Table.of("rows", KeyCodec.int64(), Codec.int64());
@@ -71,7 +71,7 @@ class DamagedManifestTest {
         .hasMessageContaining("corrupt record at offset " + intact.length);
   }
 
-  /** If this times out after an upgrade of RocksDB, the verifier must refuse another type. */
+  /// If this times out after an upgrade of RocksDB, the verifier must refuse another type.
   @Test
   @Tag("slow")
   void opensWithATornRecordOfEveryOtherType() throws Exception {
@@ -86,14 +86,14 @@ class DamagedManifestTest {
     }
   }
 
-  /** The record is longer than the header of any type, so that RocksDB examines its type. */
+  /// The record is longer than the header of any type, so that RocksDB examines its type.
   private void appendTornRecord(int type) throws Exception {
     byte[] torn = Arrays.copyOf(intact, 2 * HEADER_BYTES);
     torn[TYPE_OFFSET] = (byte) type;
     Files.write(currentManifest(), torn, APPEND);
   }
 
-  /** Each open begins a new manifest. */
+  /// Each open begins a new manifest.
   private Path currentManifest() throws Exception {
     return directory.resolve(Files.readString(directory.resolve("CURRENT")).strip());
   }

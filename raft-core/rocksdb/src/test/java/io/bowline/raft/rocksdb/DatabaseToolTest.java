@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Turns the database of a stopped sole voter into a backup and prints both, with real files. */
+/// Turns the database of a stopped sole voter into a backup and prints both, with real files.
 @Tag("slow")
 @Timeout(120)
 class DatabaseToolTest {
@@ -286,7 +286,7 @@ class DatabaseToolTest {
     }
   }
 
-  /** Returns the JSON after a success, and otherwise the messages. */
+  /// Returns the JSON after a success, and otherwise the messages.
   private static String print(int exitCode, Object... args) {
     ByteArrayOutputStream json = new ByteArrayOutputStream();
     ByteArrayOutputStream messages = new ByteArrayOutputStream();

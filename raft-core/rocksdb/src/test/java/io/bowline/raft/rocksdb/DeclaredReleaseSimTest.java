@@ -14,7 +14,7 @@ import io.bowline.raft.testkit.junit.SimTest;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Checks that a release test finds mistakes in tables and commands that it never generates. */
+/// Checks that a release test finds mistakes in tables and commands that it never generates.
 class DeclaredReleaseSimTest {
   private static final CommandType<String, String> ECHO =
       CommandType.of("echo", Codec.utf8(), Codec.utf8());

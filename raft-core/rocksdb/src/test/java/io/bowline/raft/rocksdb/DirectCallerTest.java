@@ -73,7 +73,7 @@ class DirectCallerTest {
     assertThat(service.call(GET, "pulses")).isEqualTo(3);
   }
 
-  /** The command sets a timer that is due after the given seconds, and divides by them. */
+  /// The command sets a timer that is due after the given seconds, and divides by them.
   private static RocksStateMachine<Command, Reply> withTimerThatThrows(
       RocksService start, Exception thrown) {
     return start

@@ -23,7 +23,7 @@ import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.DBOptions;
 import org.rocksdb.RocksDB;
 
-/** Tests which damage makes a database unusable, instead of failing or blocking its report. */
+/// Tests which damage makes a database unusable, instead of failing or blocking its report.
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class DisasterToolTest {
   private static final Table<Long, Long> ROWS = Table.of("rows", KeyCodec.int64(), Codec.int64());
@@ -49,7 +49,7 @@ class DisasterToolTest {
     assertThat(describe()).contains(UNUSABLE, "corrupt record");
   }
 
-  /** The reason is in Bowline's own words, because the operating system translates its errors. */
+  /// The reason is in Bowline's own words, because the operating system translates its errors.
   @ParameterizedTest
   @CsvSource({"MANIFEST-.*, names no manifest", ".*sst, .sst is missing"})
   void databaseThatLacksAFileIsUnusable(String name, String reason) throws Exception {

@@ -26,10 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Gives the same random operations to a {@link RocksEngine} and a {@link MemoryEngine}, and
- * compares every kind of read. The database has the least memory, so its caches overflow often.
- */
+/// Gives the same random operations to a [RocksEngine] and a [MemoryEngine], and compares every
+/// kind of read. The database has the least memory, so its caches overflow often.
 @Tag("slow")
 class EngineEquivalenceTest {
   private static final Table<Long, byte[]> TABLE = Table.of("t", KeyCodec.int64(), Codec.bytes());
@@ -105,7 +103,7 @@ class EngineEquivalenceTest {
     }
   }
 
-  /** The model cannot tell which writes a reopening loses, so RocksDB is the reference for that. */
+  /// The model cannot tell which writes a reopening loses, so RocksDB is the reference for that.
   private void loseWritesAndHeal() {
     setFull(false);
     engine.reopen();
@@ -149,13 +147,13 @@ class EngineEquivalenceTest {
     return TABLE.encodeKey((long) random.nextInt(KEYS));
   }
 
-  /** Returns a number, with padding that is sometimes too long for the caches. */
+  /// Returns a number, with padding that is sometimes too long for the caches.
   private byte[] randomValue() {
     int padding = random.nextInt(50) == 0 ? 5_000 : random.nextInt(300);
     return ByteBuffer.allocate(Long.BYTES + padding).putLong(random.nextLong()).array();
   }
 
-  /** Most scans reach one of a few ends, as those of watches do. */
+  /// Most scans reach one of a few ends, as those of watches do.
   private void compare(Engine.Reader actual, Engine.Reader expected) {
     long first = random.nextInt(KEYS);
     long end =

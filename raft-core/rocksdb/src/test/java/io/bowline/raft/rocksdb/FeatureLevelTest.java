@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compares how a database on disk applies commands at feature levels 3 and 4. */
+/// Compares how a database on disk applies commands at feature levels 3 and 4.
 class FeatureLevelTest {
   private static final String CUT = "ann\ud83d";
   private static final CommandType<Long, Boolean> RUN =
@@ -21,7 +21,7 @@ class FeatureLevelTest {
   private static final Table<String, String> NAMES =
       Table.of("names", KeyCodec.utf8(), Codec.utf8());
 
-  /** Its codec reports every value, as a JSON codec reports a comparator. */
+  /// Its codec reports every value, as a JSON codec reports a comparator.
   private static final Table<Long, Long> BIDS =
       Table.of(
           "bids",

@@ -44,7 +44,7 @@ class FullDiskTest {
   private static final Table<Long, String> NAMES =
       Table.of("names", KeyCodec.int64(), Codec.utf8());
 
-  /** Large enough for its write to measure the free space. */
+  /// Large enough for its write to measure the free space.
   private static final String LARGE = "x".repeat(300_000);
 
   @TempDir private Path directory;
@@ -117,7 +117,7 @@ class FullDiskTest {
     }
   }
 
-  /** The measurement reports room, as it does when another writer takes the space just after it. */
+  /// The measurement reports room, as it does when another writer takes the space just after it.
   @Test
   @Tag("long")
   void closeSucceedsSoonAfterSpaceReturnsHoweverManySyncsHaveFailed() throws Exception {
@@ -250,7 +250,7 @@ class FullDiskTest {
     }
   }
 
-  /** The class's timeout interrupts the wait. */
+  /// The class's timeout interrupts the wait.
   private static void waitUntil(Callable<Boolean> condition) throws Exception {
     while (!condition.call()) {
       assertThat(Thread.interrupted()).isFalse();

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.Timeout.ThreadMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the writes that a leader's database holds until its log has stored their entries. */
+/// Tests the writes that a leader's database holds until its log has stored their entries.
 class HeldWritesTest {
   private static final Table<Long, byte[]> ROWS = Table.of("rows", KeyCodec.int64(), Codec.bytes());
   private static final TimerTable<Long> TIMERS = TimerTable.of("expiry", KeyCodec.int64());
@@ -45,7 +45,7 @@ class HeldWritesTest {
   private final List<RocksStateMachine<?, ?>> replicas = new ArrayList<>();
   private final SimulatedCluster cluster = SimulatedCluster.of(3);
 
-  /** Each row expires after the milliseconds in its key. */
+  /// Each row expires after the milliseconds in its key.
   private final RocksService loans =
       RocksService.of(ROWS)
           .timers(TIMERS, (key, tx) -> tx.delete(ROWS, key))
@@ -141,7 +141,7 @@ class HeldWritesTest {
     assertThatThrownBy(sync::call).hasMessageContaining("has not written entry 1");
   }
 
-  /** An invariant in a simulation may write a snapshot at any time. */
+  /// An invariant in a simulation may write a snapshot at any time.
   @Test
   void snapshotHasTheHeldWritesAndLeavesThemHeld() throws Exception {
     var plain = RocksStateMachine.inMemory(Scripts.APPLICATION);
@@ -153,7 +153,7 @@ class HeldWritesTest {
     assertThat(Scripts.storedIndex(state)).isZero();
   }
 
-  /** A scan that skipped the later rows anew for each of its own would take many minutes. */
+  /// A scan that skipped the later rows anew for each of its own would take many minutes.
   @Test
   @Timeout(value = 60, threadMode = ThreadMode.SEPARATE_THREAD)
   void scanOfAViewSkipsTheRowsOfLaterBatchesOnlyOnce() throws Exception {
@@ -206,7 +206,7 @@ class HeldWritesTest {
     assertThat(state.<byte[]>inspect(view -> view.get(raw, 1L).orElseThrow())).containsExactly(1);
   }
 
-  /** The apply thread goes on just before another thread gets the engine's view. */
+  /// The apply thread goes on just before another thread gets the engine's view.
   @Test
   void viewThatOpensDuringAReleaseHasOnePointInTime() throws Exception {
     Engine engine = new MemoryEngine();

@@ -25,10 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Gives the same random commands to a replica that holds writes and to one that does not, between
- * random releases, syncs, views and crashes. Every read must give the same result.
- */
+/// Gives the same random commands to a replica that holds writes and to one that does not, between
+/// random releases, syncs, views and crashes. Every read must give the same result.
 class HoldingEquivalenceTest {
   private static final Table<Long, Long> ROWS = Table.of("rows", KeyCodec.int64(), Codec.int64());
   private static final TimerTable<Long> TIMERS = TimerTable.of("timers", KeyCodec.int64());
@@ -78,7 +76,7 @@ class HoldingEquivalenceTest {
     run(seed, 1_500);
   }
 
-  /** The disk is sometimes full, so that held writes lie above deferred ones. */
+  /// The disk is sometimes full, so that held writes lie above deferred ones.
   @ParameterizedTest
   @ValueSource(longs = {9, 10})
   void replicasAgreeOnRocksDb(long seed) throws Exception {
@@ -129,7 +127,7 @@ class HoldingEquivalenceTest {
     return ((TimedStateMachine<?, ?>) state).nextDeadline();
   }
 
-  /** Indexes have gaps, so that the log can end within a batch. */
+  /// Indexes have gaps, so that the log can end within a batch.
   private void applyNewCommand() throws Exception {
     long index = log.lastKey() + random.nextInt(1, 4);
     long seed = random.nextLong();
@@ -206,7 +204,7 @@ class HoldingEquivalenceTest {
     }
   }
 
-  /** A failed sync makes the database measure its space. */
+  /// A failed sync makes the database measure its space.
   private void setFull(boolean full) throws Exception {
     isFull = full;
     if (full) {
@@ -218,7 +216,7 @@ class HoldingEquivalenceTest {
     assertThat(holder.isOutOfDiskSpace()).isEqualTo(full);
   }
 
-  /** Without a crash, another node takes over the same state machine. */
+  /// Without a crash, another node takes over the same state machine.
   private void restart(boolean crashes) throws Exception {
     setFull(false);
     while (!views.isEmpty()) {

@@ -20,17 +20,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Applies the same random commands to replicas that form different batches, restart at different
- * times, and keep their tables on disk or in memory. All must agree on every reply, on the final
- * state, and on the step at which each command and timer stopped.
- */
+/// Applies the same random commands to replicas that form different batches, restart at different
+/// times, and keep their tables on disk or in memory. All must agree on every reply, on the final
+/// state, and on the step at which each command and timer stopped.
 class LimitEquivalenceTest {
   private static final int READ_LIMIT = 5_000;
   private static final int WRITE_LIMIT = 3_000;
   private static final int KEYS = 16;
 
-  /** Ten commands span a timer's retry delay. */
+  /// Ten commands span a timer's retry delay.
   private static final long NANOS_PER_COMMAND = Duration.ofSeconds(6).toNanos();
 
   private static final Table<Long, byte[]> ROWS = Table.of("rows", KeyCodec.int64(), Codec.bytes());
@@ -79,7 +77,7 @@ class LimitEquivalenceTest {
     }
   }
 
-  /** Tries every split of the last commands, after some that fill the tables. */
+  /// Tries every split of the last commands, after some that fill the tables.
   private void compareAllSplits(long seed, int last) throws Exception {
     int first = 30;
     Result expected = new Replica(seed, null).apply(first + last, _ -> true, () -> false);
@@ -95,7 +93,7 @@ class LimitEquivalenceTest {
   private static final class Replica {
     private final long seed;
 
-    /** Null for tables in memory. */
+    /// Null for tables in memory.
     private final Path path;
 
     private final List<String> stops = new ArrayList<>();
@@ -146,7 +144,7 @@ class LimitEquivalenceTest {
       return restored;
     }
 
-    /** Returns a digest of what it has read. Many calls exceed a limit. */
+    /// Returns a digest of what it has read. Many calls exceed a limit.
     private long runSteps(String handler, long id, RocksTransaction tx) {
       Random random = new Random(new Random(seed).nextLong() + id * 0x9E3779B97F4A7C15L);
       boolean swallows = random.nextInt(4) == 0;

@@ -18,7 +18,7 @@ class NativeLibraryTest {
   @TempDir private Path directory;
   private final List<Process> children = new ArrayList<>();
 
-  /** Opens a database twice, prints the results on one line, and waits for its input to end. */
+  /// Opens a database twice, prints the results on one line, and waits for its input to end.
   static final class Child {
     public static void main(String[] args) throws IOException {
       List<String> results = new ArrayList<>();

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Compares {@link Table.Range#withFirst} with a sorted map, for random keys and writes. */
+/// Compares [Table.Range#withFirst] with a sorted map, for random keys and writes.
 class PairRangeTest {
   private record Key<A>(A first, String second) {}
 
@@ -28,7 +28,7 @@ class PairRangeTest {
     return KeyCodec.pair(Key<A>::new, Key::first, first, Key::second, KeyCodec.utf8());
   }
 
-  /** Short texts are often prefixes of each other, and contain the bytes of the delimiter. */
+  /// Short texts are often prefixes of each other, and contain the bytes of the delimiter.
   private static String text(Random random) {
     StringBuilder text = new StringBuilder();
     for (int i = random.nextInt(4); i > 0; i--) {
@@ -46,7 +46,7 @@ class PairRangeTest {
     }
   }
 
-  /** The encodings of these numbers end in, or consist of, the highest and the lowest byte. */
+  /// The encodings of these numbers end in, or consist of, the highest and the lowest byte.
   @Test
   void firstPartOfFixedLengthMatchesASortedMap() throws Exception {
     List<Long> numbers = List.of(Long.MIN_VALUE, -1L, 0L, 255L, 256L, Long.MAX_VALUE);

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Runs queries in a small JVM, which exits if any thread really runs out of memory. */
+/// Runs queries in a small JVM, which exits if any thread really runs out of memory.
 @Tag("slow")
 @Timeout(120)
 class QueryHeapGuardTest {

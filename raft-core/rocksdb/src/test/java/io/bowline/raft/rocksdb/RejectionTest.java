@@ -313,7 +313,7 @@ class RejectionTest {
   private static final Reply TOO_LARGE =
       RUN.rejection("the writes exceed maxWriteBytes=2000: split the work into several commands");
 
-  /** Writes one row, with a key of one letter, that counts as exactly this many bytes. */
+  /// Writes one row, with a key of one letter, that counts as exactly this many bytes.
   private static Consumer<RocksTransaction> writing(String key, int bytes) {
     return tx -> tx.put(NOTES, key, "x".repeat(bytes - 129 - "notes".length() - 1));
   }

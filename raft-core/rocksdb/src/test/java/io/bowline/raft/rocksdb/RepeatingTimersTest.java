@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
-/** Tests the warning about timer handlers that keep setting timers that are already due. */
+/// Tests the warning about timer handlers that keep setting timers that are already due.
 class RepeatingTimersTest {
   private static final Table<Long, byte[]> ROWS = Table.of("rows", KeyCodec.int64(), Codec.bytes());
   private static final TimerTable<Long> TIMERS = TimerTable.of("poll", KeyCodec.int64());
@@ -131,7 +131,7 @@ class RepeatingTimersTest {
             });
   }
 
-  /** Sets this many timers, and applies two more commands. */
+  /// Sets this many timers, and applies two more commands.
   private static void run(RocksService service, long timers) {
     var machine = service.inMemory();
     machine.call(SCHEDULE, timers);

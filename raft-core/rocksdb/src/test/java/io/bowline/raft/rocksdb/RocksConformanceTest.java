@@ -17,7 +17,7 @@ class RocksConformanceTest
   private static final Table<String, Long> TOTALS =
       Table.of("totals", KeyCodec.utf8(), Codec.int64());
 
-  /** Keeps the last five numbers, and adds up their sums. */
+  /// Keeps the last five numbers, and adds up their sums.
   private static long apply(long number, RocksTransaction tx) {
     tx.put(WINDOW, -number, number);
     tx.delete(WINDOW, 5 - number);

@@ -319,7 +319,7 @@ class RocksServiceTest {
     return ServiceUnderTest.of(version::inMemory).hashedBy(RocksStateMachine::stateHash);
   }
 
-  /** Applies the scripts as one batch, and returns the timers that the last one saw fired. */
+  /// Applies the scripts as one batch, and returns the timers that the last one saw fired.
   @SafeVarargs
   private String run(
       RocksStateMachine<Command, Reply> machine, long time, Consumer<RocksTransaction>... batch)

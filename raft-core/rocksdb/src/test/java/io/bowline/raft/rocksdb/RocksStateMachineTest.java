@@ -285,7 +285,7 @@ class RocksStateMachineTest {
         .containsOnly(7);
   }
 
-  /** Creates a database that has only the default column family. */
+  /// Creates a database that has only the default column family.
   private void createPlainDatabase() throws RocksDBException {
     RocksDB.loadLibrary();
     try (Options options = new Options().setCreateIfMissing(true)) {

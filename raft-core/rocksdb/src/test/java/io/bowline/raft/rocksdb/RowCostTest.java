@@ -19,7 +19,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Counts the rows that the engine reads and writes for timers and calls among many others. */
+/// Counts the rows that the engine reads and writes for timers and calls among many others.
 class RowCostTest {
   private static final CommandType<Long, Boolean> FILL =
       CommandType.of("fill", Codec.int64(), Codec.bool());
@@ -75,7 +75,7 @@ class RowCostTest {
     assertThat(rowsToResumeCallsAmong(1_000_000)).isEqualTo(rowsToResumeCallsAmong(1_000));
   }
 
-  /** A quarter of the calls, which are the oldest, are backing off. */
+  /// A quarter of the calls, which are the oldest, are backing off.
   private long rowsToResumeCallsAmong(long calls) throws Exception {
     CallTable<Long, Long> jobs = CallTable.of("jobs", Codec.int64(), Codec.int64());
     RocksService service =

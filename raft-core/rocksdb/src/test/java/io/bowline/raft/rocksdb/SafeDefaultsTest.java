@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Covers {@link RocksService#of} and the read limit. The numbers here must never change. */
+/// Covers [RocksService#of] and the read limit. The numbers here must never change.
 class SafeDefaultsTest {
   private static final int MIB = 1 << 20;
   private static final Table<Long, byte[]> ROWS = Table.of("rows", KeyCodec.int64(), Codec.bytes());
@@ -41,7 +41,7 @@ class SafeDefaultsTest {
   private static final QueryType<Long, Long> COUNT =
       QueryType.of("count", Codec.int64(), Codec.int64());
 
-  /** What a row of {@link #ROWS} counts without its value. */
+  /// What a row of [#ROWS] counts without its value.
   private static final int KEY_BYTES = "rows".length() + Long.BYTES + 129;
 
   private static final String OK = "ok";
@@ -198,7 +198,7 @@ class SafeDefaultsTest {
         .hasMessageContaining("maxReadBytes is already set for level 1");
   }
 
-  /** Rows 0 to 2 count 200 bytes each, and row 3 is deleted. Timer 7 is pending. */
+  /// Rows 0 to 2 count 200 bytes each, and row 3 is deleted. Timer 7 is pending.
   static Stream<Arguments> reads() {
     int slotRow = "expiry/slots".length() + Long.BYTES + 2 * Long.BYTES + 129;
     return Stream.of(
@@ -324,7 +324,7 @@ class SafeDefaultsTest {
     return "the writes exceed maxWriteBytes=" + limit + ": split the work into several commands";
   }
 
-  /** Writes one row that counts as exactly this many bytes. */
+  /// Writes one row that counts as exactly this many bytes.
   private static Consumer<RocksTransaction> write(long key, int bytes) {
     return tx -> tx.put(ROWS, key, new byte[bytes - KEY_BYTES]);
   }
@@ -341,7 +341,7 @@ class SafeDefaultsTest {
     return machine.inspect(view -> view.scan(ROWS).map(Map.Entry::getKey).toList());
   }
 
-  /** Applies one batch, and returns {@link #OK} or the reason for each command. */
+  /// Applies one batch, and returns [#OK] or the reason for each command.
   @SafeVarargs
   private List<String> run(
       RocksStateMachine<Command, Reply> machine, Consumer<RocksTransaction>... batch)

@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.function.IntToLongFunction;
 
-/** Drives a state machine without a node. Each command is a function of its transaction. */
+/// Drives a state machine without a node. Each command is a function of its transaction.
 final class Scripts {
   interface Script {
     void run(RocksTransaction tx) throws Exception;
@@ -34,7 +34,7 @@ final class Scripts {
     return RocksStateMachine.open(directory, APPLICATION, 4 << 20);
   }
 
-  /** Applies one batch, whose only record holds its size. */
+  /// Applies one batch, whose only record holds its size.
   static void apply(RocksStateMachine<Script, Boolean> state, Script... scripts) throws Exception {
     state.apply(
         new CommittedBatch<>() {
@@ -70,7 +70,7 @@ final class Scripts {
         });
   }
 
-  /** Applies a batch of one command that ends at this index, which its only record holds. */
+  /// Applies a batch of one command that ends at this index, which its only record holds.
   static void applyAt(RocksStateMachine<Script, Boolean> state, long index, Script script)
       throws Exception {
     state.apply(
@@ -107,7 +107,7 @@ final class Scripts {
         });
   }
 
-  /** Returns the index of the last batch of {@link #applyAt} that the database has, or 0. */
+  /// Returns the index of the last batch of [#applyAt] that the database has, or 0.
   static long storedIndex(RocksStateMachine<?, ?> state) {
     List<StateRecord> records = state.stored();
     return records.isEmpty()
@@ -115,7 +115,7 @@ final class Scripts {
         : Codec.int64().decode(ByteBuffer.wrap(records.getFirst().value()));
   }
 
-  /** Applies one batch of typed commands, collects its signals, and returns its replies. */
+  /// Applies one batch of typed commands, collects its signals, and returns its replies.
   static List<Reply> applyTyped(
       RocksStateMachine<Command, Reply> state,
       long time,
@@ -135,7 +135,7 @@ final class Scripts {
     return applyTyped(state, _ -> time, level, commands, signals);
   }
 
-  /** Gives each command its own time, by its position in the batch. */
+  /// Gives each command its own time, by its position in the batch.
   static List<Reply> applyTyped(
       RocksStateMachine<Command, Reply> state,
       IntToLongFunction times,
@@ -184,7 +184,7 @@ final class Scripts {
     return replies;
   }
 
-  /** Applies one typed command in a group at the given feature level. */
+  /// Applies one typed command in a group at the given feature level.
   static Reply applyAtFeatureLevel(
       RocksStateMachine<Command, Reply> state, int level, Command command) throws Exception {
     List<Reply> replies = new ArrayList<>();
@@ -228,7 +228,7 @@ final class Scripts {
     throw (E) thrown;
   }
 
-  /** Returns the lines that the action logs on this thread. */
+  /// Returns the lines that the action logs on this thread.
   static List<String> logOf(Callable<?> action) throws Exception {
     List<String> lines = new ArrayList<>();
     var before = GuardedLogger.divert((level, text) -> lines.add(level + " " + text.get()));

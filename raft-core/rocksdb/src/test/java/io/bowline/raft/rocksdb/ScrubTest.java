@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests which damage a pass of the scrubber finds, and how a damaged database keeps running. */
+/// Tests which damage a pass of the scrubber finds, and how a damaged database keeps running.
 @Timeout(120)
 class ScrubTest {
   private static final Table<Long, byte[]> VALUES =
@@ -45,7 +45,7 @@ class ScrubTest {
   private static final int KEYS = 40;
   private static final int VALUE_BYTES = 2_000;
 
-  /** With these limits, a few flushes start a merge, and a few more would stop all writes. */
+  /// With these limits, a few flushes start a merge, and a few more would stop all writes.
   private static final RocksConfig CONFIG =
       RocksConfig.defaults()
           .withMemoryBytes(4 << 20)
@@ -57,14 +57,14 @@ class ScrubTest {
   @TempDir private Path directory;
   private RocksStateMachine<Scripts.Script, Boolean> state;
 
-  /** The file that holds all keys at first. */
+  /// The file that holds all keys at first.
   private File table;
 
   private void open(Disk disk) throws IOException {
     state = RocksStateMachine.create(CONFIG.openEngine(directory, disk), Scripts.APPLICATION);
   }
 
-  /** A restore leaves one table file, which no merge rewrites until keys are overwritten. */
+  /// A restore leaves one table file, which no merge rewrites until keys are overwritten.
   private void create(Disk disk) throws Exception {
     open(disk);
     var source = RocksStateMachine.inMemory(Scripts.APPLICATION);
@@ -91,7 +91,7 @@ class ScrubTest {
     state.beginSync().call();
   }
 
-  /** Returns whether merges delete the first table file while the keys are overwritten. */
+  /// Returns whether merges delete the first table file while the keys are overwritten.
   private boolean overwriteUntilMerged() throws Exception {
     for (int i = 0; i < 100 && table.exists(); i++) {
       overwriteAndFlush();
@@ -118,7 +118,7 @@ class ScrubTest {
     scrub(() -> true);
   }
 
-  /** Runs a pass, and the action at the first point where the scrubber could pause. */
+  /// Runs a pass, and the action at the first point where the scrubber could pause.
   private void scrub(Callable<?> action) throws Exception {
     try (StateSnapshot view = state.scrubbingView()) {
       view.writeTo(
@@ -334,7 +334,7 @@ class ScrubTest {
     });
   }
 
-  /** Whether a table file contains the value, which is random and therefore not compressed. */
+  /// Whether a table file contains the value, which is random and therefore not compressed.
   private boolean isStored(byte[] value) throws IOException {
     String start = new String(value, 100, 100, ISO_8859_1);
     for (File file : files(".*\\.sst")) {

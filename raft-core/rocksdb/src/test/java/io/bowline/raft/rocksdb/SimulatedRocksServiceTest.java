@@ -22,7 +22,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** Tests what {@code ServiceUnderTest.of(service)} checks, and invariants that read the time. */
+/// Tests what `ServiceUnderTest.of(service)` checks, and invariants that read the time.
 class SimulatedRocksServiceTest {
   private static final CommandType<String, String> TOUCH =
       CommandType.of("touch", Codec.utf8(), Codec.utf8());

@@ -26,7 +26,7 @@ class SnapshotFormatTest {
               Posting::new, Posting::account, KeyCodec.utf8(), Posting::number, KeyCodec.int64()),
           Codec.utf8());
 
-  /** A snapshot of version 1, which every later release must read. It also fixes the keys. */
+  /// A snapshot of version 1, which every later release must read. It also fixes the keys.
   private static final byte[] GOLDEN =
       HexFormat.of()
           .parseHex(

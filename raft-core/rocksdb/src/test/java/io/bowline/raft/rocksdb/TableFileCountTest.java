@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests that the number of table files follows the data, and not the number of syncs. */
+/// Tests that the number of table files follows the data, and not the number of syncs.
 @Tag("slow")
 class TableFileCountTest {
   private static final Table<Long, byte[]> ROWS = Table.of("rows", KeyCodec.int64(), Codec.bytes());
@@ -109,7 +109,7 @@ class TableFileCountTest {
     assertThat(storedRows()).isEqualTo(keys == Keys.QUEUE ? 0 : rows);
   }
 
-  /** With so little space, a flush still fits, but a compaction must wait. */
+  /// With so little space, a flush still fits, but a compaction must wait.
   private void accumulateSmallFiles() throws Exception {
     freeBytes = 3 << 20;
     writeAndSync(Keys.RISING, 100);
@@ -144,7 +144,7 @@ class TableFileCountTest {
     assertThat(tableFiles()).hasSizeLessThan(60).contains(damaged.toFile());
   }
 
-  /** Prints the figures of docs/performance.md. */
+  /// Prints the figures of docs/performance.md.
   @Tag("long")
   @EnabledOnOs(OS.LINUX)
   @ParameterizedTest

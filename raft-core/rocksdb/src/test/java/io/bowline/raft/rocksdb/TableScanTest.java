@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Compares reads with a {@link TreeMap}, on both engines and across batch boundaries. */
+/// Compares reads with a [TreeMap], on both engines and across batch boundaries.
 class TableScanTest {
   private static final Table<byte[], Long> TABLE = Table.of("t", KeyCodec.bytes(), Codec.int64());
   private static final Table<byte[], Long> NEIGHBOR =

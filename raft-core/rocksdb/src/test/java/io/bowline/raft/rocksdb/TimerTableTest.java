@@ -126,9 +126,7 @@ class TimerTableTest {
     }
   }
 
-  /**
-   * Sets and cancels one timer, sets and fires another, and counts the steps of RocksDB's scans.
-   */
+  /// Sets and cancels one timer, sets and fires another, and counts the steps of RocksDB's scans.
   private static long keysVisitedByShortTimers(
       RocksStateMachine<Scripts.Script, Boolean> state, PerfContext counters) throws Exception {
     counters.reset();

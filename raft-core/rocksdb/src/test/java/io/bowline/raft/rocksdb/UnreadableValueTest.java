@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class UnreadableValueTest {
-  /** Encodes any text, but decodes only numbers. */
+  /// Encodes any text, but decodes only numbers.
   private static final Codec<String> DIGITS =
       Codec.of(Codec.utf8()::encode, bytes -> Long.valueOf(Codec.utf8().decode(bytes)).toString());
 

@@ -17,14 +17,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** Tests the warning that timers wait because of their reads. */
+/// Tests the warning that timers wait because of their reads.
 class WaitingTimersTest {
   private static final Table<Long, byte[]> ROWS = Table.of("rows", KeyCodec.int64(), Codec.bytes());
   private static final TimerTable<Long> TIMERS = TimerTable.of("expiry", KeyCodec.int64());
   private static final CommandType<Long, Long> SCHEDULE =
       CommandType.of("schedule", Codec.int64(), Codec.int64());
 
-  /** The limit is exceeded by the second timer before a command. */
+  /// The limit is exceeded by the second timer before a command.
   private final RocksService service =
       RocksService.of(ROWS)
           .maxReadBytes(10_000)

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Runs a service with dates in the simulator, and moves its hosts' wall clocks. */
+/// Runs a service with dates in the simulator, and moves its hosts' wall clocks.
 class WrongClocksTest {
   private static final long START = Instant.parse("2030-01-01T00:00:00Z").toEpochMilli();
   private static final long MINUTE = 60_000;

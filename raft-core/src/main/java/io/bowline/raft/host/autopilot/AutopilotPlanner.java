@@ -24,58 +24,52 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Computes the steps that bring one group's membership closer to the list of hosts. It is a pure
- * function of what the leader knows now, so a new leader simply plans again. The rules are in
- * docs/design/autopilot.md.
- *
- * <p>A <em>root</em> group has a member on every host, and admits any host that applies. A
- * <em>placed</em> group has members only where it should have voters, and invites those hosts.
- */
+/// Computes the steps that bring one group's membership closer to the list of hosts. It is a pure
+/// function of what the leader knows now, so a new leader simply plans again. The rules are in
+/// docs/design/autopilot.md.
+///
+/// A *root* group has a member on every host, and admits any host that applies. A *placed* group
+/// has members only where it should have voters, and invites those hosts.
 final class AutopilotPlanner {
-  /** The kinds of step. Their names in lower case tag the metric of autopilot's actions. */
+  /// The kinds of step. Their names in lower case tag the metric of autopilot's actions.
   enum Action {
-    /** Replaces a lost replica with the one that now runs on its host. */
+    /// Replaces a lost replica with the one that now runs on its host.
     REPLACE,
-    /** Asks a host to create an empty replica of a placed group. */
+    /// Asks a host to create an empty replica of a placed group.
     INVITE,
-    /** Adds a learner. */
+    /// Adds a learner.
     ADD,
-    /** Changes the voters, in one joint step. */
+    /// Changes the voters, in one joint step.
     VOTERS,
-    /** Changes a member's address. */
+    /// Changes a member's address.
     MOVE,
-    /** Takes a learner out of a root group, to which it may return. */
+    /// Takes a learner out of a root group, to which it may return.
     DROP,
-    /** Permanently removes a learner from a placed group. */
+    /// Permanently removes a learner from a placed group.
     REMOVE,
-    /** Raises the feature level. */
+    /// Raises the feature level.
     LEVEL
   }
 
-  /**
-   * One membership change. An {@code INVITE} holds the change that will follow the invitation.
-   *
-   * @param blockedBy why the step must not start yet, or null
-   */
+  /// One membership change. An `INVITE` holds the change that will follow the invitation.
+  ///
+  /// @param blockedBy why the step must not start yet, or null
   record Step(
       Action action, String description, List<MemberChange> changes, @Nullable String blockedBy) {
-    /** Whether members take each other's addresses. */
+    /// Whether members take each other's addresses.
     boolean isSwap() {
       return action == Action.MOVE && changes.size() > 1;
     }
   }
 
-  /**
-   * The leader's knowledge of the group and the hosts.
-   *
-   * @param membership committed, and not joint
-   * @param problem gives the reason why a member is not able to serve, or null if it is
-   * @param isLongSilent whether a member has been unreachable for the configured time
-   * @param disagreement gives the reason why a host does not agree with the list, or null
-   * @param isFromRootMember whether a host's report comes from a process that has joined
-   * @param dropObstacle gives the reason why placed groups may still need a host, or null
-   */
+  /// The leader's knowledge of the group and the hosts.
+  ///
+  /// @param membership committed, and not joint
+  /// @param problem gives the reason why a member is not able to serve, or null if it is
+  /// @param isLongSilent whether a member has been unreachable for the configured time
+  /// @param disagreement gives the reason why a host does not agree with the list, or null
+  /// @param isFromRootMember whether a host's report comes from a process that has joined
+  /// @param dropObstacle gives the reason why placed groups may still need a host, or null
   record View(
       GroupId group,
       boolean isRoot,
@@ -101,10 +95,8 @@ final class AutopilotPlanner {
     this.target = list.votersOf(view.group());
   }
 
-  /**
-   * Returns the outstanding steps, most urgent first. They are alternatives: the leader takes one
-   * that is not blocked, and then plans again.
-   */
+  /// Returns the outstanding steps, most urgent first. They are alternatives: the leader takes one
+  /// that is not blocked, and then plans again.
   static List<Step> plan(HostList list, View view) {
     AutopilotPlanner planner = new AutopilotPlanner(list, view);
     view.reports().forEach(planner::planApplicant);
@@ -117,7 +109,7 @@ final class AutopilotPlanner {
     return planner.steps;
   }
 
-  /** Finishes or abandons a replacement, during which the successor is a learner. */
+  /// Finishes or abandons a replacement, during which the successor is a learner.
   private void planSuccessor(Member successor) {
     NodeId id = successor.id();
     Member voter = Objects.requireNonNull(membership.member(id));
@@ -131,10 +123,8 @@ final class AutopilotPlanner {
     }
   }
 
-  /**
-   * Admits a host that runs a replica but is not a member. That needs no agreement, because a
-   * rolling update waits for a new host before it gives the others the new list.
-   */
+  /// Admits a host that runs a replica but is not a member. That needs no agreement, because a
+  /// rolling update waits for a new host before it gives the others the new list.
   private void planApplicant(NodeId id, HostReport report) {
     Applicant applicant = report.applicant(view.group());
     if (applicant == null
@@ -171,7 +161,7 @@ final class AutopilotPlanner {
     }
   }
 
-  /** Ignores the reported address, so a copied configuration cannot displace a member. */
+  /// Ignores the reported address, so a copied configuration cannot displace a member.
   private void replace(Member lost, @Nullable String obstacle) {
     NodeId id = lost.id();
     String address = Objects.requireNonNullElse(list.address(id), lost.address());
@@ -203,7 +193,7 @@ final class AutopilotPlanner {
     add(Action.INVITE, "create a replica on " + id, change, obstacle);
   }
 
-  /** Only the list chooses voters. Silence cannot be told from a restart, so it removes none. */
+  /// Only the list chooses voters. Silence cannot be told from a restart, so it removes none.
   private void planVoters() {
     Set<NodeId> voters = new TreeSet<>();
     membership.members().stream().filter(m -> m.role().votes()).forEach(m -> voters.add(m.id()));
@@ -229,7 +219,7 @@ final class AutopilotPlanner {
     }
   }
 
-  /** Returns why the target voters cannot take over, or null if all are able to serve. */
+  /// Returns why the target voters cannot take over, or null if all are able to serve.
   private @Nullable String unreadiness() {
     for (NodeId id : target) {
       Member member = membership.member(id);
@@ -245,7 +235,7 @@ final class AutopilotPlanner {
     return ids < membership.members().size() ? "a replacement is unfinished" : null;
   }
 
-  /** A host must confirm its new address, because a mistyped one would cut the member off. */
+  /// A host must confirm its new address, because a mistyped one would cut the member off.
   private void planMoves() {
     List<MemberChange.Move> confirmed = new ArrayList<>();
     for (Member member : membership.members()) {
@@ -268,10 +258,8 @@ final class AutopilotPlanner {
     planSwap(confirmed);
   }
 
-  /**
-   * Members that take each other's addresses can move only together. The core refuses to move a
-   * majority at once, so this step is forced, and instead needs every voter to be able to serve.
-   */
+  /// Members that take each other's addresses can move only together. The core refuses to move a
+  /// majority at once, so this step is forced, and instead needs every voter to be able to serve.
   private void planSwap(List<MemberChange.Move> confirmed) {
     List<String> vacated = confirmed.stream().map(move -> membership.address(move.id())).toList();
     List<MemberChange> swaps = new ArrayList<>();
@@ -308,7 +296,7 @@ final class AutopilotPlanner {
     }
   }
 
-  /** A placed replica is removed for good, because only a removal lets its host destroy it. */
+  /// A placed replica is removed for good, because only a removal lets its host destroy it.
   private void drop(NodeId id, String subject, @Nullable String obstacle) {
     add(
         view.isRoot() ? Action.DROP : Action.REMOVE,
@@ -325,10 +313,8 @@ final class AutopilotPlanner {
     }
   }
 
-  /**
-   * Returns why the hosts do not agree on the list, or null if every responding voter and every
-   * target voter does. Otherwise leaders with different lists would undo each other's changes.
-   */
+  /// Returns why the hosts do not agree on the list, or null if every responding voter and every
+  /// target voter does. Otherwise leaders with different lists would undo each other's changes.
   private @Nullable String disagreement() {
     Stream<NodeId> responding =
         membership.members().stream()

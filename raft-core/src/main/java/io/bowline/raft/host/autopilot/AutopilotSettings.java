@@ -7,7 +7,7 @@ import java.util.concurrent.Callable;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The values of an {@code AutopilotConfig}, which documents them. */
+/// The values of an `AutopilotConfig`, which documents them.
 public record AutopilotSettings(
     String sourceName,
     Callable<String> source,
@@ -16,7 +16,7 @@ public record AutopilotSettings(
     boolean bootstrap,
     Duration dropAfter) {
 
-  /** Validates the settings. Returns the first list of hosts, or null if that is invalid. */
+  /// Validates the settings. Returns the first list of hosts, or null if that is invalid.
   public @Nullable HostList check(Problems problems) {
     if (voters != 0) {
       problems.within("autopilot voters", voters, HostList.MIN_HOSTS, HostList.MAX_HOSTS);
@@ -33,14 +33,12 @@ public record AutopilotSettings(
     }
   }
 
-  /**
-   * Reads the list. Blocks, and throws {@link IllegalArgumentException} if there is no valid one.
-   */
+  /// Reads the list. Blocks, and throws [IllegalArgumentException] if there is no valid one.
   HostList read() {
     return new HostList(HostList.parse(sourceName, readText()), voters, featureLevel);
   }
 
-  /** Like {@link #read()}, but also reports the entries that look wrong. */
+  /// Like [#read()], but also reports the entries that look wrong.
   HostList read(Consumer<String> warnings) {
     return new HostList(HostList.parse(sourceName, readText(), warnings), voters, featureLevel);
   }

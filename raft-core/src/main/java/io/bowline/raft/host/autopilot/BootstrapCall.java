@@ -12,10 +12,8 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * One call of {@code RaftAdmin.bootstrap}. It permits the bootstrap while it waits for it. The
- * permission is never stored, because empty disks cannot tell a first start from a total loss.
- */
+/// One call of `RaftAdmin.bootstrap`. It permits the bootstrap while it waits for it. The
+/// permission is never stored, because empty disks cannot tell a first start from a total loss.
 public final class BootstrapCall {
   private static final long CHECK_INTERVAL_NANOS = 50_000_000L;
 
@@ -30,11 +28,9 @@ public final class BootstrapCall {
     this.deadlineNanos = environment.nanoTime() + timeoutNanos;
   }
 
-  /**
-   * Starts the call. Its future completes on any thread, and cancelling it ends the permission.
-   *
-   * @param initial the initial members, of which the lowest ID forms the group
-   */
+  /// Starts the call. Its future completes on any thread, and cancelling it ends the permission.
+  ///
+  /// @param initial the initial members, of which the lowest ID forms the group
   public static CompletableFuture<MembershipOutcome> start(
       NodeId self,
       Collection<NodeId> initial,

@@ -23,20 +23,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The listed hosts, and the settings that decide with them what each group's membership should be.
- *
- * @param hosts sorted by ID
- * @param voters the number of voters of each group, or 0 for all hosts
- * @param featureLevel the level to reach, or 0 to raise none
- */
+/// The listed hosts, and the settings that decide with them what each group's membership should be.
+///
+/// @param hosts sorted by ID
+/// @param voters the number of voters of each group, or 0 for all hosts
+/// @param featureLevel the level to reach, or 0 to raise none
 public record HostList(Map<NodeId, Host> hosts, int voters, int featureLevel) {
   static final int MIN_HOSTS = 3;
 
-  /** Leaves room in a membership for replacements, which list an ID twice. */
+  /// Leaves room in a membership for replacements, which list an ID twice.
   static final int MAX_HOSTS = Membership.MAX_MEMBERS - 8;
 
-  /** Raise it if {@link #votersOf} changes, so that hosts of different releases disagree. */
+  /// Raise it if [#votersOf] changes, so that hosts of different releases disagree.
   private static final int PLACEMENT_VERSION = 1;
 
   private static final Pattern ENTRY = Pattern.compile("([^= ]+)=([^= ]+)(?: (?i:zone)=([^= ]+))?");
@@ -44,15 +42,15 @@ public record HostList(Map<NodeId, Host> hosts, int voters, int featureLevel) {
   private static final Pattern QUOTED = Pattern.compile(QUOTE + "(.+)" + QUOTE);
   private static final int MAX_ENTRY_LENGTH = 500;
 
-  /** A listed host. Its zone is empty if the list gives none. */
+  /// A listed host. Its zone is empty if the list gives none.
   public record Host(String address, String zone) {}
 
-  /** Throws {@link IllegalArgumentException}, naming the line, if the text is not a valid list. */
+  /// Throws [IllegalArgumentException], naming the line, if the text is not a valid list.
   static Map<NodeId, Host> parse(String sourceName, String text) {
     return parse(sourceName, text, _ -> {});
   }
 
-  /** Also reports the entries that are valid, but look wrong. */
+  /// Also reports the entries that are valid, but look wrong.
   static Map<NodeId, Host> parse(String sourceName, String text, Consumer<String> warnings) {
     Map<NodeId, Host> hosts = new TreeMap<>();
     List<String> lines = text.lines().toList();
@@ -131,17 +129,15 @@ public record HostList(Map<NodeId, Host> hosts, int voters, int featureLevel) {
     }
   }
 
-  /** Returns the listed address, or null if the host is not listed. */
+  /// Returns the listed address, or null if the host is not listed.
   @Nullable String address(NodeId id) {
     Host host = hosts.get(id);
     return host == null ? null : host.address();
   }
 
-  /**
-   * Returns the hosts that should vote in a group. Rendezvous hashing ranks the hosts, so every
-   * host computes the same result, and a new host displaces only its share of the replicas. Each
-   * voter is the best host of the zones that have the fewest voters so far.
-   */
+  /// Returns the hosts that should vote in a group. Rendezvous hashing ranks the hosts, so every
+  /// host computes the same result, and a new host displaces only its share of the replicas. Each
+  /// voter is the best host of the zones that have the fewest voters so far.
   public SortedSet<NodeId> votersOf(GroupId group) {
     List<NodeId> candidates = new ArrayList<>(hosts.keySet());
     if (voters == 0 || voters >= candidates.size()) {
@@ -163,7 +159,7 @@ public record HostList(Map<NodeId, Host> hosts, int voters, int featureLevel) {
     return Objects.requireNonNull(hosts.get(id)).zone();
   }
 
-  /** Returns the membership with which the given listed hosts bootstrap a group. */
+  /// Returns the membership with which the given listed hosts bootstrap a group.
   public Membership initialMembers(Collection<NodeId> ids) {
     List<Member> members =
         ids.stream().map(id -> Member.voter(id, Objects.requireNonNull(address(id)))).toList();
@@ -171,19 +167,19 @@ public record HostList(Map<NodeId, Host> hosts, int voters, int featureLevel) {
         .withFeatureLevel(featureLevel == 0 ? Membership.FEATURE_LEVEL : featureLevel);
   }
 
-  /** Hashes what hosts must agree on. Addresses are omitted, because they do not choose voters. */
+  /// Hashes what hosts must agree on. Addresses are omitted, because they do not choose voters.
   public long digest() {
     StringBuilder text = new StringBuilder(PLACEMENT_VERSION + " " + voters + " " + featureLevel);
     hosts.forEach((id, host) -> text.append(' ').append(id).append('=').append(host.zone()));
     return hash(text.toString());
   }
 
-  /** Like {@link #digest()}, but also covers a sorted set of hosts. */
+  /// Like [#digest()], but also covers a sorted set of hosts.
   public long digest(Set<NodeId> others) {
     return hash(digest() + " " + others);
   }
 
-  /** FNV-1a, followed by MurmurHash3's finalizer, because FNV ranks similar names alike. */
+  /// FNV-1a, followed by MurmurHash3's finalizer, because FNV ranks similar names alike.
   private static long hash(String text) {
     long hash = 0xcbf29ce484222325L;
     for (int i = 0; i < text.length(); i++) {

@@ -6,25 +6,21 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Decides every second whether the placed groups let this host be ready, and publishes the decision
- * through the health of its root groups. An orchestrator stops the next host once this one is
- * ready, so it must have finished starting and have no {@linkplain MissingReplicaTracker missing
- * replica}.
- *
- * <p>Starting gives the leaders time to report missing replicas. It needs no particular peer, so a
- * slow host or a leaderless group cannot keep this host unready.
- *
- * <p>Owned by {@link Autopilot}. Any thread may call {@link #isReady}.
- */
+/// Decides every second whether the placed groups let this host be ready, and publishes the
+/// decision through the health of its root groups. An orchestrator stops the next host once this
+/// one is ready, so it must have finished starting and have no [missing
+/// replica][MissingReplicaTracker].
+///
+/// Starting gives the leaders time to report missing replicas. It needs no particular peer, so a
+/// slow host or a leaderless group cannot keep this host unready.
+///
+/// Owned by [Autopilot]. Any thread may call [#isReady].
 final class HostReadiness {
   private static final long START_NANOS = 10_000_000_000L;
 
-  /**
-   * Applies once every known host has had all its replicas serving, unless this host started empty.
-   * Only a leader can tell such a host what it has lost, and the groups that it led may still be
-   * electing.
-   */
+  /// Applies once every known host has had all its replicas serving, unless this host started
+  /// empty. Only a leader can tell such a host what it has lost, and the groups that it led may
+  /// still be electing.
   private static final long QUICK_START_NANOS = 3_000_000_000L;
 
   private final Autopilot host;
@@ -56,7 +52,7 @@ final class HostReadiness {
     return isReady || !store.exists();
   }
 
-  /** Decides again, and returns the state to report to the other hosts. */
+  /// Decides again, and returns the state to report to the other hosts.
   PlacementState update() {
     PlacementState state = state();
     isReady =
@@ -102,10 +98,8 @@ final class HostReadiness {
         .allMatch(state -> state != null && state != PlacementState.OPENING);
   }
 
-  /**
-   * If every host has a missing replica, the first that has not lost any counts as ready. A
-   * Kubernetes Service then keeps an endpoint, while the disruption budget stays closed.
-   */
+  /// If every host has a missing replica, the first that has not lost any counts as ready. A
+  /// Kubernetes Service then keeps an endpoint, while the disruption budget stays closed.
   private boolean breaksTie() {
     for (NodeId id : host.hosts.reports().keySet()) {
       PlacementState state = reports.stateOf(id);

@@ -7,18 +7,16 @@ import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Keeps the latest report of each host, including this one, and decides which hosts agree with this
- * host's list. Owned by {@link Autopilot}.
- */
+/// Keeps the latest report of each host, including this one, and decides which hosts agree with
+/// this host's list. Owned by [Autopilot].
 final class HostTracker {
-  /** Outlasts a half-written file, and an edit that is undone at once. */
+  /// Outlasts a half-written file, and an edit that is undone at once.
   private static final long AGREEMENT_NANOS = 10_000_000_000L;
 
   private static final long REPORT_LIFETIME_NANOS = 5_000_000_000L;
   private static final int MAX_HOSTS = 1024;
 
-  /** The times of a host's latest report, and of its first report with the same digest. */
+  /// The times of a host's latest report, and of its first report with the same digest.
   private record Times(long latestNanos, long sameDigestSinceNanos) {}
 
   private final NodeId self;
@@ -48,12 +46,12 @@ final class HostTracker {
     reports.keySet().retainAll(times.keySet());
   }
 
-  /** Returns a live view of the recent reports, sorted by host. */
+  /// Returns a live view of the recent reports, sorted by host.
   Map<NodeId, HostReport> reports() {
     return reports;
   }
 
-  /** Returns why a host does not count as agreeing with this one, or null if it agrees. */
+  /// Returns why a host does not count as agreeing with this one, or null if it agrees.
   @Nullable String disagreement(NodeId host) {
     HostReport own = reports.get(self);
     HostReport report = reports.get(host);

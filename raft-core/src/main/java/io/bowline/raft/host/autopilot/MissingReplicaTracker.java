@@ -17,25 +17,19 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tracks this host's missing replicas of placed groups, and gets the lost ones replaced.
- *
- * <p>A replica counts as missing only after a leader has reported it, so a destroyed or leaderless
- * group causes no work. The report names an incarnation, and there are two cases:
- *
- * <ul>
- *   <li>The host stores that incarnation, but it has not served since this process started. It is
- *       missing until it serves, or until soon after the leader stops naming it. A replica that
- *       lags or halts later does not count, because overload would otherwise make all hosts
- *       unready.
- *   <li>The incarnation is <em>lost</em>. It stays missing while the leader is silent, because the
- *       group may be leaderless for lack of this very replica. That ends when the replacement
- *       commits, the group is destroyed on this host, or no leader has named it for {@code
- *       dropAfter}.
- * </ul>
- *
- * <p>Owned by {@link Autopilot}.
- */
+/// Tracks this host's missing replicas of placed groups, and gets the lost ones replaced.
+///
+/// A replica counts as missing only after a leader has reported it, so a destroyed or leaderless
+/// group causes no work. The report names an incarnation, and there are two cases:
+///
+/// - The host stores that incarnation, but it has not served since this process started. It is
+///   missing until it serves, or until soon after the leader stops naming it. A replica that lags
+///   or halts later does not count, because overload would otherwise make all hosts unready.
+/// - The incarnation is *lost*. It stays missing while the leader is silent, because the group may
+///   be leaderless for lack of this very replica. That ends when the replacement commits, the group
+///   is destroyed on this host, or no leader has named it for `dropAfter`.
+///
+/// Owned by [Autopilot].
 final class MissingReplicaTracker {
   private static final long NAMED_NANOS = 10_000_000_000L;
   private static final long ATTEMPT_NANOS = 15_000_000_000L;
@@ -46,13 +40,11 @@ final class MissingReplicaTracker {
     final Incarnation incarnation;
     long namedNanos;
 
-    /**
-     * When the latest attempt ended, or when the replica was first reported. Attempts start in this
-     * order.
-     */
+    /// When the latest attempt ended, or when the replica was first reported. Attempts start in
+    /// this order.
     long queuedNanos;
 
-    /** Why the latest attempt did not replace the lost replica. */
+    /// Why the latest attempt did not replace the lost replica.
     String problem = "the replacement has not finished";
 
     MissingReplica(MissedReplica missed, long nowNanos) {
@@ -70,7 +62,7 @@ final class MissingReplicaTracker {
   private final Map<GroupId, MissingReplica> missing = new TreeMap<>();
   private final Map<GroupId, ReplicaReplacer> attempts = new TreeMap<>();
 
-  /** The stored replicas that have served in this process, or that it has created. */
+  /// The stored replicas that have served in this process, or that it has created.
   private final Map<GroupId, Incarnation> served = new TreeMap<>();
 
   MissingReplicaTracker(
@@ -128,11 +120,9 @@ final class MissingReplicaTracker {
     return !replica.incarnation.equals(store.incarnation(replica.group));
   }
 
-  /**
-   * Whether the previous process may have destroyed the replica just before it ended. A restart
-   * forgets which groups are silenced, and their leaders may not have stepped down yet. An emptied
-   * host has destroyed nothing, so its repair does not wait.
-   */
+  /// Whether the previous process may have destroyed the replica just before it ended. A restart
+  /// forgets which groups are silenced, and their leaders may not have stepped down yet. An emptied
+  /// host has destroyed nothing, so its repair does not wait.
   private boolean mayBeDestroyed(MissingReplica replica) {
     return replica.namedNanos - startNanos < ReplicaStore.DESTROY_SILENCE_NANOS
         && store.hasEverDestroyed()
@@ -161,12 +151,10 @@ final class MissingReplicaTracker {
         .forEach(this::startAttempt);
   }
 
-  /**
-   * An intact replica looks lost until its directory is open. An application opens its root group
-   * after all its directories, so a host without that group may have more to open. Neither
-   * agreement nor a place in the list is needed, because a rollout that delivers a new list waits
-   * for this host.
-   */
+  /// An intact replica looks lost until its directory is open. An application opens its root group
+  /// after all its directories, so a host without that group may have more to open. Neither
+  /// agreement nor a place in the list is needed, because a rollout that delivers a new list waits
+  /// for this host.
   private boolean mayRepair() {
     return store.isResumed() && !host.isPaused() && !host.roots().isEmpty();
   }
@@ -215,7 +203,7 @@ final class MissingReplicaTracker {
     return missing.values().stream().anyMatch(this::isLost);
   }
 
-  /** Whether every stored replica of a placed group has served or been removed. */
+  /// Whether every stored replica of a placed group has served or been removed.
   boolean haveAllServed() {
     Set<GroupId> waiting = new TreeSet<>(store.closedGroups());
     for (GroupController replica : host.groups.values()) {
@@ -226,7 +214,7 @@ final class MissingReplicaTracker {
     return served.keySet().containsAll(waiting);
   }
 
-  /** Describes the missing replicas for an operator, or returns null if there are none. */
+  /// Describes the missing replicas for an operator, or returns null if there are none.
   @Nullable String describe() {
     return missing.values().stream()
         .min(Comparator.comparing(replica -> !attempts.containsKey(replica.group)))

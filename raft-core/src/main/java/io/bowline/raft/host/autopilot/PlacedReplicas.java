@@ -19,30 +19,26 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Creates and destroys this host's replicas of placed groups.
- *
- * <ul>
- *   <li>It creates an empty replica when a leader invites this host, and when {@link
- *       MissingReplicaTracker} needs the successor of a lost replica.
- *   <li>It destroys a replica when a leader proves that the replica was removed. It also destroys a
- *       replica that it created itself and that never joined, because that one holds no data.
- *   <li>It repeats either action if a failure, such as a full disk, leaves the replica stored but
- *       closed. Nothing else would notice that replica before the next restart.
- *   <li>It retries the failed open of any other stored replica, with or without a leader.
- * </ul>
- *
- * <p>Owned by {@link Autopilot}.
- */
+/// Creates and destroys this host's replicas of placed groups.
+///
+/// - It creates an empty replica when a leader invites this host, and when [MissingReplicaTracker]
+///   needs the successor of a lost replica.
+/// - It destroys a replica when a leader proves that the replica was removed. It also destroys a
+///   replica that it created itself and that never joined, because that one holds no data.
+/// - It repeats either action if a failure, such as a full disk, leaves the replica stored but
+///   closed. Nothing else would notice that replica before the next restart.
+/// - It retries the failed open of any other stored replica, with or without a leader.
+///
+/// Owned by [Autopilot].
 final class PlacedReplicas implements ReplacementService.Placement {
   private static final GuardedLogger LOG = GuardedLogger.of(PlacedReplicas.class);
   private static final long POLL_NANOS = 10_000_000_000L;
   private static final int MAX_POLLS = 8;
 
-  /** A replica that this process has created, and that does not serve yet. */
+  /// A replica that this process has created, and that does not serve yet.
   private record Incoming(Incarnation incarnation, long createdNanos) {}
 
-  /** A failed action on the replica with this incarnation. */
+  /// A failed action on the replica with this incarnation.
   private record Retry(Incarnation incarnation, long failedNanos, Runnable action) {}
 
   private final Autopilot host;
@@ -54,7 +50,7 @@ final class PlacedReplicas implements ReplacementService.Placement {
   private final Map<GroupId, Retry> retries = new TreeMap<>();
   private final Map<GroupId, MembershipPoll> polls = new TreeMap<>();
 
-  /** Since when each replica has known no leader, or when its last poll began. */
+  /// Since when each replica has known no leader, or when its last poll began.
   private final Map<GroupId, Long> leaderlessSinceNanos = new TreeMap<>();
 
   PlacedReplicas(Autopilot host, ReplacementService replacements, ReplicaStore store) {
@@ -101,7 +97,7 @@ final class PlacedReplicas implements ReplacementService.Placement {
     }
   }
 
-  /** Creates an empty replica, or opens the one that an earlier attempt has stored. */
+  /// Creates an empty replica, or opens the one that an earlier attempt has stored.
   void join(GroupId group, Consumer<String> onFailure) {
     join(group, store.incarnation(group) == null, onFailure);
   }
@@ -131,7 +127,7 @@ final class PlacedReplicas implements ReplacementService.Placement {
     }
   }
 
-  /** Answers a host that is about to create a group. */
+  /// Answers a host that is about to create a group.
   HostMessage find(HostMessage.FindReplica request) {
     GroupId group = request.group();
     if (!store.isResumed()) {
@@ -185,7 +181,7 @@ final class PlacedReplicas implements ReplacementService.Placement {
     }
   }
 
-  /** Returns whether the retry is over. A replica that is open again follows the usual rules. */
+  /// Returns whether the retry is over. A replica that is open again follows the usual rules.
   private boolean retryIfDue(GroupId group, Retry retry) {
     if (host.isPaused() || host.now() - retry.failedNanos() < POLL_NANOS) {
       return false;
@@ -212,10 +208,8 @@ final class PlacedReplicas implements ReplacementService.Placement {
     return isAbandoned;
   }
 
-  /**
-   * Asks the leaders about replicas that may have been removed. A replica that was down during its
-   * removal may know no current member, so every replica that stays without a leader asks in turn.
-   */
+  /// Asks the leaders about replicas that may have been removed. A replica that was down during its
+  /// removal may know no current member, so every replica that stays without a leader asks in turn.
   private void startPolls() {
     long now = host.now();
     leaderlessSinceNanos.keySet().retainAll(host.groups.keySet());
@@ -246,7 +240,7 @@ final class PlacedReplicas implements ReplacementService.Placement {
     return replica.runtime.view().leader() != null && replica.runtime.removedAt().isEmpty();
   }
 
-  /** Destroys the replica if the poll proves its removal. Returns whether the poll has ended. */
+  /// Destroys the replica if the poll proves its removal. Returns whether the poll has ended.
   private boolean checkPoll(GroupId group, MembershipPoll poll) {
     GroupController replica = host.groups.get(group);
     FoundingId bootstrapId = replica == null ? null : replica.runtime.bootstrapId();
@@ -279,7 +273,7 @@ final class PlacedReplicas implements ReplacementService.Placement {
     }
   }
 
-  /** Counts the action in a root group, because the replica itself may not exist. */
+  /// Counts the action in a root group, because the replica itself may not exist.
   private void report(String action, GroupId group, HostResult result) {
     GuardedLogger log = LOG.withContext(host.self, group);
     if (result.isDone()) {

@@ -13,25 +13,23 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Keeps two root groups of one name from both serving clients (autopilot.md rule 16), as after an
- * import on several hosts. Such hosts are not each other's members, so no handshake compares their
- * bootstrap IDs. Instead, each root replica sends a {@link RootReport} to the other hosts.
- *
- * <p>The replica is <em>suspended</em> while a listed host reports another group that is active,
- * unless more listed hosts report this replica's group than all others together. At most one group
- * has that lead. Empty hosts count for nobody.
- *
- * <p>A group is <em>active</em> once it has had a leader beside the other group. Old members that a
- * recovery has left without a quorum therefore suspend nobody. Both sides remember the activity, so
- * that neither the loss of the leader nor one host's restart ends a suspension.
- *
- * <p>Owned by {@link Autopilot}. Any thread may call {@link #warning}.
- */
+/// Keeps two root groups of one name from both serving clients (autopilot.md rule 16), as after an
+/// import on several hosts. Such hosts are not each other's members, so no handshake compares their
+/// bootstrap IDs. Instead, each root replica sends a [RootReport] to the other hosts.
+///
+/// The replica is *suspended* while a listed host reports another group that is active, unless more
+/// listed hosts report this replica's group than all others together. At most one group has that
+/// lead. Empty hosts count for nobody.
+///
+/// A group is *active* once it has had a leader beside the other group. Old members that a recovery
+/// has left without a quorum therefore suspend nobody. Both sides remember the activity, so that
+/// neither the loss of the leader nor one host's restart ends a suspension.
+///
+/// Owned by [Autopilot]. Any thread may call [#warning].
 final class SeparateGroupDetector {
   static final String RUNBOOK = "docs/operations/founding.md#nodes-have-different-bootstrap-ids";
 
-  /** How long after its start a replica expects the first reports of the hosts that are running. */
+  /// How long after its start a replica expects the first reports of the hosts that are running.
   private static final long FIRST_REPORTS_NANOS = 10_000_000_000L;
 
   private final Autopilot host;
@@ -39,13 +37,11 @@ final class SeparateGroupDetector {
   private final LogThrottle throttle = new LogThrottle(60_000_000_000L);
   private final long startedNanos;
 
-  /**
-   * The latest report of each listed host that is not known to be empty, including this one.
-   * Reports do not expire, because a silent host may only be restarting.
-   */
+  /// The latest report of each listed host that is not known to be empty, including this one.
+  /// Reports do not expire, because a silent host may only be restarting.
   private final Map<NodeId, RootReport> reports = new TreeMap<>();
 
-  /** Whether this replica has known a leader since a listed host began to report another group. */
+  /// Whether this replica has known a leader since a listed host began to report another group.
   private boolean wasLedBesideAnother;
 
   private boolean isSuspended;
@@ -65,10 +61,8 @@ final class SeparateGroupDetector {
     return isSuspended;
   }
 
-  /**
-   * Whether this replica has just started, and may not have heard of a larger group yet. It must
-   * add no host meanwhile, or a leftover group of one could outnumber the real one with new hosts.
-   */
+  /// Whether this replica has just started, and may not have heard of a larger group yet. It must
+  /// add no host meanwhile, or a leftover group of one could outnumber the real one with new hosts.
   boolean awaitsFirstReports(GroupController root) {
     if (host.now() - startedNanos >= FIRST_REPORTS_NANOS) {
       return false;
@@ -89,7 +83,7 @@ final class SeparateGroupDetector {
     decide(root);
   }
 
-  /** Sends this replica's report. */
+  /// Sends this replica's report.
   void tick(GroupController root) {
     FoundingId own = root.runtime.bootstrapId();
     if (own != null) {
@@ -132,7 +126,7 @@ final class SeparateGroupDetector {
     }
   }
 
-  /** Whether the host reports a replica that has yet to bootstrap or join. */
+  /// Whether the host reports a replica that has yet to bootstrap or join.
   private boolean isEmpty(NodeId id, GroupId group) {
     HostReport report = host.hosts.reports().get(id);
     Applicant applicant = report == null ? null : report.applicant(group);

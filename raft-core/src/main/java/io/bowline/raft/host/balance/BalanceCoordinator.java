@@ -10,14 +10,12 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One host's view of which host leads each group, used to spread leaders evenly across hosts. The
- * view is built from the hosts' periodic reports and from the leadership transfers that they
- * announce. The live host with the lowest ID is the coordinator and chooses the next transfer
- * (protocol.md rule 38).
- *
- * <p>Performs no I/O and reads no clock. Guarded by the lock of {@link LeaderBalanceAgent}.
- */
+/// One host's view of which host leads each group, used to spread leaders evenly across hosts. The
+/// view is built from the hosts' periodic reports and from the leadership transfers that they
+/// announce. The live host with the lowest ID is the coordinator and chooses the next transfer
+/// (protocol.md rule 38).
+///
+/// Performs no I/O and reads no clock. Guarded by the lock of [LeaderBalanceAgent].
 final class BalanceCoordinator {
   static final long PERIOD_NANOS = 2_000_000_000L;
   private static final long LIVENESS_TIMEOUT_NANOS = 3 * PERIOD_NANOS;
@@ -34,11 +32,9 @@ final class BalanceCoordinator {
   private HostMessage.@Nullable StartTransfer running;
   private long transferDeadline;
 
-  /**
-   * The earliest time at which this host may order leadership transfers. A new coordinator waits
-   * until then, so that it can hear from every host and learn of any transfer that the previous
-   * coordinator started.
-   */
+  /// The earliest time at which this host may order leadership transfers. A new coordinator waits
+  /// until then, so that it can hear from every host and learn of any transfer that the previous
+  /// coordinator started.
   private long coordinateFrom;
 
   private int groupsBefore = -1;
@@ -49,10 +45,8 @@ final class BalanceCoordinator {
     this.coordinateFrom = nowNanos + LIVENESS_TIMEOUT_NANOS;
   }
 
-  /**
-   * Forgets the hosts and groups that have not been reported recently, and returns the host that
-   * now coordinates leader balancing. Called each time this host sends its own periodic report.
-   */
+  /// Forgets the hosts and groups that have not been reported recently, and returns the host that
+  /// now coordinates leader balancing. Called each time this host sends its own periodic report.
   NodeId tick(long now) {
     lastSeenAt.put(self, now);
     lastSeenAt.values().removeIf(at -> now - at > LIVENESS_TIMEOUT_NANOS);
@@ -69,9 +63,8 @@ final class BalanceCoordinator {
     return lastSeenAt.firstKey();
   }
 
-  /**
-   * Whether the host is the coordinator, meaning that no host with a lower ID is known to be alive.
-   */
+  /// Whether the host is the coordinator, meaning that no host with a lower ID is known to be
+  /// alive.
   boolean isCoordinator(NodeId host) {
     return lastSeenAt.headMap(host).isEmpty();
   }
@@ -86,10 +79,8 @@ final class BalanceCoordinator {
     }
   }
 
-  /**
-   * Stores a leader's report on its group, unless a report from a higher term is already stored. A
-   * delayed report may come from a host that has since given up leadership.
-   */
+  /// Stores a leader's report on its group, unless a report from a higher term is already stored. A
+  /// delayed report may come from a host that has since given up leadership.
   private void recordReport(LeaderReport report, long now) {
     groups.merge(
         report.group(),
@@ -103,7 +94,7 @@ final class BalanceCoordinator {
     movedAt.put(move.group(), now);
   }
 
-  /** Records a finished transfer and returns whether it was the one in progress. */
+  /// Records a finished transfer and returns whether it was the one in progress.
   boolean onTransferFinished(HostMessage.TransferFinished moved, long now) {
     HostMessage.StartTransfer move = moved.move();
     TimedReport known = groups.get(move.group());
@@ -118,10 +109,8 @@ final class BalanceCoordinator {
     return ran;
   }
 
-  /**
-   * Chooses the next leadership transfer that would improve the balance, if any, and records it as
-   * in progress.
-   */
+  /// Chooses the next leadership transfer that would improve the balance, if any, and records it as
+  /// in progress.
   Optional<HostMessage.StartTransfer> next(long now) {
     if (!isCoordinator(self)
         || now - coordinateFrom < 0

@@ -13,31 +13,25 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
-/**
- * Runs leader balancing on one host (protocol.md rule 38). Every two seconds it announces that the
- * host is alive and reports the groups that it leads. It transfers leadership when instructed, and
- * issues those instructions while this host is the coordinator. Thread-safe.
- */
+/// Runs leader balancing on one host (protocol.md rule 38). Every two seconds it announces that the
+/// host is alive and reports the groups that it leads. It transfers leadership when instructed, and
+/// issues those instructions while this host is the coordinator. Thread-safe.
 public final class LeaderBalanceAgent {
   private static final GuardedLogger LOG = GuardedLogger.of(LeaderBalanceAgent.class);
 
-  /** The delay between consecutive transfers. */
+  /// The delay between consecutive transfers.
   private static final long PAUSE_NANOS = 100_000_000L;
 
-  /** Gives the leader balancer access to the Raft groups that run on this host. */
+  /// Gives the leader balancer access to the Raft groups that run on this host.
   public interface Groups {
-    /** Returns the other hosts that share a group with this one. */
+    /// Returns the other hosts that share a group with this one.
     Set<NodeId> hosts();
 
-    /**
-     * Asynchronously reports the groups that this host leads. The receiver may run on any thread.
-     */
+    /// Asynchronously reports the groups that this host leads. The receiver may run on any thread.
     void report(Consumer<List<LeaderReport>> receiver);
 
-    /**
-     * Transfers leadership if this host is still the leader in the given term. The receiver gets
-     * the new leader's term, or 0 if none was observed.
-     */
+    /// Transfers leadership if this host is still the leader in the given term. The receiver gets
+    /// the new leader's term, or 0 if none was observed.
     void transferLeadership(HostMessage.StartTransfer move, LongConsumer receiver);
   }
 
@@ -51,7 +45,7 @@ public final class LeaderBalanceAgent {
   private Runnable cancelMove = () -> {};
   private boolean stopped;
 
-  /** Creates the agent and schedules the first of its periodic reports to the other hosts. */
+  /// Creates the agent and schedules the first of its periodic reports to the other hosts.
   public LeaderBalanceAgent(
       NodeId self, NodeEnvironment environment, HostMessageSender sender, Groups groups) {
     this.self = self;
@@ -112,7 +106,7 @@ public final class LeaderBalanceAgent {
     all.forEach(host -> sender.send(host, message));
   }
 
-  /** Handles a balancing message. Ignores other hosts that share no group with this one. */
+  /// Handles a balancing message. Ignores other hosts that share no group with this one.
   public void onMessage(NodeId from, HostMessage message) {
     if (updateState(from, message) && message instanceof HostMessage.StartTransfer move) {
       LOG.withContext(self, move.group())
@@ -122,7 +116,7 @@ public final class LeaderBalanceAgent {
     }
   }
 
-  /** Updates the balancing state and returns whether this host must transfer leadership. */
+  /// Updates the balancing state and returns whether this host must transfer leadership.
   private synchronized boolean updateState(NodeId from, HostMessage message) {
     long now = environment.nanoTime();
     if (stopped || !hosts.contains(from)) {
@@ -142,7 +136,7 @@ public final class LeaderBalanceAgent {
     return false;
   }
 
-  /** Stops balancing when the host closes. */
+  /// Stops balancing when the host closes.
   public synchronized void stop() {
     stopped = true;
     cancelTick.run();

@@ -17,22 +17,20 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Chooses the next leadership transfer to spread leaders evenly across hosts (protocol.md rule 38).
- * It has no state or side effects. It first evens out the number of groups that each host leads,
- * until no host leads two more than a host that could take one over. It then evens out load while
- * keeping those numbers balanced.
- *
- * <p>Balancing always terminates, because each step lowers a quantity that cannot fall forever. A
- * transfer of the first kind lowers the sum of the squares of the hosts' leader counts. A transfer
- * of the second kind, together with any transfer back that restores the counts, preserves that sum
- * and lowers the sum of the squares of the hosts' loads.
- */
+/// Chooses the next leadership transfer to spread leaders evenly across hosts (protocol.md rule
+/// 38). It has no state or side effects. It first evens out the number of groups that each host
+/// leads, until no host leads two more than a host that could take one over. It then evens out load
+/// while keeping those numbers balanced.
+///
+/// Balancing always terminates, because each step lowers a quantity that cannot fall forever. A
+/// transfer of the first kind lowers the sum of the squares of the hosts' leader counts. A transfer
+/// of the second kind, together with any transfer back that restores the counts, preserves that sum
+/// and lowers the sum of the squares of the hosts' loads.
 public final class LeaderBalancePlanner {
-  /** The smallest load difference, in entries per second, that justifies a transfer. */
+  /// The smallest load difference, in entries per second, that justifies a transfer.
   private static final int MIN_LOAD_GAP = 100;
 
-  /** The number and total load of the groups that one host leads. */
+  /// The number and total load of the groups that one host leads.
   private static final class HostLoad {
     int count;
     long load;
@@ -40,15 +38,11 @@ public final class LeaderBalancePlanner {
 
   private record Direction(NodeId from, NodeId to) {}
 
-  /**
-   * A candidate leadership transfer, with how many more groups and how much more load its source
-   * host leads than its target host.
-   */
+  /// A candidate leadership transfer, with how many more groups and how much more load its source
+  /// host leads than its target host.
   private record Option(LeaderReport report, NodeId to, int countGap, long loadGap) {
-    /**
-     * Scores how much this transfer evens out load: half of the reduction in the sum of the hosts'
-     * squared loads.
-     */
+    /// Scores how much this transfer evens out load: half of the reduction in the sum of the hosts'
+    /// squared loads.
     double gain() {
       return (double) report.load() * (loadGap - report.load());
     }
@@ -56,12 +50,10 @@ public final class LeaderBalancePlanner {
 
   private LeaderBalancePlanner() {}
 
-  /**
-   * Returns the next transfer, or empty if none improves the balance.
-   *
-   * @param hosts the live hosts that have reported their groups
-   * @param mayMove false for a group that was transferred recently
-   */
+  /// Returns the next transfer, or empty if none improves the balance.
+  ///
+  /// @param hosts the live hosts that have reported their groups
+  /// @param mayMove false for a group that was transferred recently
   public static Optional<HostMessage.StartTransfer> next(
       Set<NodeId> hosts, Collection<LeaderReport> groups, Predicate<GroupId> mayMove) {
     Map<NodeId, HostLoad> shares = new TreeMap<>();
@@ -102,10 +94,8 @@ public final class LeaderBalancePlanner {
         .max(Comparator.comparingInt(Option::countGap).thenComparingDouble(Option::gain));
   }
 
-  /**
-   * Chooses a transfer that evens out load. The load gap between its two hosts must be at least a
-   * quarter of the higher load, and the transfer must close at least a tenth of that gap.
-   */
+  /// Chooses a transfer that evens out load. The load gap between its two hosts must be at least a
+  /// quarter of the higher load, and the transfer must close at least a tenth of that gap.
   private static Optional<Option> byLoad(List<Option> options, Map<NodeId, HostLoad> shares) {
     Map<Direction, Integer> lightest = new LinkedHashMap<>();
     options.forEach(option ->
@@ -125,11 +115,9 @@ public final class LeaderBalancePlanner {
         .max(Comparator.comparingDouble(Option::gain));
   }
 
-  /**
-   * Whether the transfer closes at least a tenth of the load difference between its two hosts. If
-   * both lead equally many groups, the target must give one back to keep the counts even, so the
-   * load of its lightest eligible group ({@code returningLoad}) is subtracted from the load moved.
-   */
+  /// Whether the transfer closes at least a tenth of the load difference between its two hosts. If
+  /// both lead equally many groups, the target must give one back to keep the counts even, so the
+  /// load of its lightest eligible group (`returningLoad`) is subtracted from the load moved.
   private static boolean narrowsLoadGap(Option option, @Nullable Integer returningLoad) {
     long moved;
     if (option.countGap() == 1) {

@@ -10,30 +10,26 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/**
- * Finds the hosts that store entries slowly, from the groups that this host leads (protocol.md rule
- * 38). Such a host looks able to serve in a quiet group until the next write, but would lead it
- * badly.
- *
- * <p>A host is slow while its log lags in one group, if it recently lagged in another one too. A
- * slow shared disk delays every group that writes, whereas one replica can lag for good for reasons
- * of its own.
- *
- * <p>Thread-safe.
- */
+/// Finds the hosts that store entries slowly, from the groups that this host leads (protocol.md
+/// rule 38). Such a host looks able to serve in a quiet group until the next write, but would lead
+/// it badly.
+///
+/// A host is slow while its log lags in one group, if it recently lagged in another one too. A slow
+/// shared disk delays every group that writes, whereas one replica can lag for good for reasons of
+/// its own.
+///
+/// Thread-safe.
 final class SlowHostDetector {
-  /** How long a lag counts as recent. A quiet group shows one only briefly after a write. */
+  /// How long a lag counts as recent. A quiet group shows one only briefly after a write.
   private static final long RECENT_NANOS = 60_000_000_000L;
 
-  /** By host and group, when a recent lag was last seen. */
+  /// By host and group, when a recent lag was last seen.
   private final Map<NodeId, Map<GroupId, Long>> laggedAt = new TreeMap<>();
 
   private final Set<NodeId> laggingInThisRound = new TreeSet<>();
 
-  /**
-   * Records the voters that receive a group's entries but store them late. A learner may be
-   * catching up, and a follower that is being probed has not shown how fast it stores.
-   */
+  /// Records the voters that receive a group's entries but store them late. A learner may be
+  /// catching up, and a follower that is being probed has not shown how fast it stores.
   synchronized void record(GroupId group, CoreStatus leader, long now) {
     for (CoreStatus.Replication peer : leader.peers()) {
       Member member = leader.effective().member(peer.to());
@@ -47,7 +43,7 @@ final class SlowHostDetector {
     }
   }
 
-  /** Returns the slow hosts, after each active group has been recorded once. */
+  /// Returns the slow hosts, after each active group has been recorded once.
   synchronized Set<NodeId> endRound(long now) {
     laggedAt.values().forEach(groups -> groups.values().removeIf(at -> now - at > RECENT_NANOS));
     laggedAt.values().removeIf(Map::isEmpty);

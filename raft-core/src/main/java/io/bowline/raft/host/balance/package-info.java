@@ -1,4 +1,4 @@
-/** Evens out leaderships between hosts. Start with {@code LeaderBalanceAgent}. */
+/// Evens out leaderships between hosts. Start with `LeaderBalanceAgent`.
 @NullMarked
 package io.bowline.raft.host.balance;
 

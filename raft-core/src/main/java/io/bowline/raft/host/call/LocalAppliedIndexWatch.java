@@ -7,7 +7,7 @@ import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.request.AppliedIndexWatch;
 import java.util.concurrent.CompletableFuture;
 
-/** A pending {@code RaftNode.watch} call. Its outcome completes a future. */
+/// A pending `RaftNode.watch` call. Its outcome completes a future.
 public final class LocalAppliedIndexWatch extends AppliedIndexWatch {
   private final NodeRuntime runtime;
   private final long watched;

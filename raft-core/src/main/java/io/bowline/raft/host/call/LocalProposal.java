@@ -12,7 +12,7 @@ import io.bowline.raft.runtime.request.Proposal;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A proposal from a caller in this process. Its outcome completes a future. */
+/// A proposal from a caller in this process. Its outcome completes a future.
 public final class LocalProposal<R> extends Proposal {
   private final NodeRuntime runtime;
   private final Codec<R> replies;

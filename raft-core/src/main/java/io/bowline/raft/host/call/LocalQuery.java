@@ -10,7 +10,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A read from a caller in this process. Its outcome completes a future. */
+/// A read from a caller in this process. Its outcome completes a future.
 public class LocalQuery<R> extends Query {
   private final NodeRuntime runtime;
   private final Callable<R> query;

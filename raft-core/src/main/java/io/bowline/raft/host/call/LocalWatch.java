@@ -14,15 +14,13 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A pending {@code RaftNode.await} call. It repeats a read until the reply is ready or the wait is
- * over. Between reads it waits for a notice, or for a short delay after a temporary refusal.
- *
- * <p>The last read is linearizable, and so is the first by default. A read after a notice needs no
- * quorum, because any state since the first read is recent enough for this call.
- *
- * <p>Thread-safe. At most one read is in progress.
- */
+/// A pending `RaftNode.await` call. It repeats a read until the reply is ready or the wait is over.
+/// Between reads it waits for a notice, or for a short delay after a temporary refusal.
+///
+/// The last read is linearizable, and so is the first by default. A read after a notice needs no
+/// quorum, because any state since the first read is recent enough for this call.
+///
+/// Thread-safe. At most one read is in progress.
 public final class LocalWatch<A> {
   private final NodeRuntime runtime;
   private final NodeEnvironment environment;
@@ -31,7 +29,7 @@ public final class LocalWatch<A> {
   private final Predicate<A> isReady;
   private final CompletableFuture<Outcome<A>> outcome = new CompletableFuture<>();
 
-  /** Identifies this watch in the registry. */
+  /// Identifies this watch in the registry.
   private final Runnable wake = this::wake;
 
   private String topic = "";
@@ -46,7 +44,7 @@ public final class LocalWatch<A> {
   private boolean wokenWhileReading;
   private Runnable cancelTimer = () -> {};
 
-  /** {@code query} returns the call for one read, given a filter to pass the reply through. */
+  /// `query` returns the call for one read, given a filter to pass the reply through.
   public LocalWatch(
       NodeRuntime runtime,
       NodeEnvironment environment,
@@ -60,7 +58,7 @@ public final class LocalWatch<A> {
     this.isReady = isReady;
   }
 
-  /** Starts the first read. {@code findTopic} is user code. Called once. */
+  /// Starts the first read. `findTopic` is user code. Called once.
   public CompletableFuture<Outcome<A>> start(
       Callable<String> findTopic, long waitNanos, @Nullable ReadMode firstMode) {
     Refusal refusal;

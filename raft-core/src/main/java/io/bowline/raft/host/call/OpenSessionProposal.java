@@ -11,12 +11,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A proposal that opens a client session for a caller in this process. The index of its log entry
- * becomes the session ID.
- *
- * @param <S> the session object that the caller receives
- */
+/// A proposal that opens a client session for a caller in this process. The index of its log entry
+/// becomes the session ID.
+///
+/// @param <S> the session object that the caller receives
 public final class OpenSessionProposal<S> extends Proposal {
   private final NodeRuntime runtime;
   private final LongFunction<S> newSession;

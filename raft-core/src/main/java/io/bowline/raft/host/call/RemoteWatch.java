@@ -15,11 +15,9 @@ import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A client's registered watch. After a signal it repeats the query, and sends a ready reply with
- * the notice. If the read fails in any way, the client gets a plain notice, and learns the reason
- * from its own read.
- */
+/// A client's registered watch. After a signal it repeats the query, and sends a ready reply with
+/// the notice. If the read fails in any way, the client gets a plain notice, and learns the reason
+/// from its own read.
 final class RemoteWatch {
   final WatchRegistry.Recheck recheck;
   private final NodeRuntime runtime;

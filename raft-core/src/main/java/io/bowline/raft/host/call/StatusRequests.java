@@ -6,10 +6,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Bounds the outstanding requests for one view of a node's status. Such a request cannot be
- * refused, so callers beyond the limit share the newest outstanding future. Thread-safe.
- */
+/// Bounds the outstanding requests for one view of a node's status. Such a request cannot be
+/// refused, so callers beyond the limit share the newest outstanding future. Thread-safe.
 public final class StatusRequests<T> {
   public static final int MAX_OUTSTANDING = 256;
 

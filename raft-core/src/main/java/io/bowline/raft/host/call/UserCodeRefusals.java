@@ -13,33 +13,29 @@ import java.nio.CharBuffer;
 import java.nio.charset.CodingErrorAction;
 import java.util.concurrent.CancellationException;
 
-/**
- * Turns an exception from the application's code into a refusal. Fatal JVM errors are rethrown,
- * except for a query's lack of memory.
- */
+/// Turns an exception from the application's code into a refusal. Fatal JVM errors are rethrown,
+/// except for a query's lack of memory.
 public final class UserCodeRefusals {
-  /** The limit that {@link Rejection} documents. */
+  /// The limit that [Rejection] documents.
   private static final int MAX_REJECTION_BYTES = 1_024;
 
-  /** An exception's message can quote a whole request. */
+  /// An exception's message can quote a whole request.
   private static final int MAX_FAILURE_BYTES = 16_384;
 
   private UserCodeRefusals() {}
 
-  /** Returns the refusal for a command that the codec failed to encode. */
+  /// Returns the refusal for a command that the codec failed to encode.
   public static Refusal encodeFailure(Throwable thrown) {
     return failure("the codec threw on encode: ", thrown);
   }
 
-  /** Returns the refusal for a command that the codec failed to decode. */
+  /// Returns the refusal for a command that the codec failed to decode.
   static Refusal decodeFailure(Throwable thrown) {
     return failure("the codec cannot decode the command: ", thrown);
   }
 
-  /**
-   * Returns the refusal for a query that threw. The failure affects only that read. A storage error
-   * is this replica's fault, so the caller should ask another member.
-   */
+  /// Returns the refusal for a query that threw. The failure affects only that read. A storage
+  /// error is this replica's fault, so the caller should ask another member.
   static Refusal queryFailure(NodeRuntime runtime, Throwable thrown) {
     if (thrown instanceof OutOfMemoryError) {
       // A query changes no state. After any other refusal, the client would take it to the next
@@ -61,7 +57,7 @@ public final class UserCodeRefusals {
         : handlerFailure(runtime, "the query", thrown);
   }
 
-  /** Returns the refusal for code that can see stored data, and logs what the refusal omits. */
+  /// Returns the refusal for code that can see stored data, and logs what the refusal omits.
   static Refusal handlerFailure(NodeRuntime runtime, String source, Throwable thrown) {
     if (thrown instanceof Error error && UserCodeGuard.isFatal(error)) {
       throw error;
@@ -82,7 +78,7 @@ public final class UserCodeRefusals {
     return new Refusal.Invalid(truncate(prefix + thrown, MAX_FAILURE_BYTES));
   }
 
-  /** Returns the leading whole characters that fit into {@code maxBytes} of UTF-8. */
+  /// Returns the leading whole characters that fit into `maxBytes` of UTF-8.
   private static String truncate(String text, int maxBytes) {
     CharBuffer characters = CharBuffer.wrap(text);
     UTF_8

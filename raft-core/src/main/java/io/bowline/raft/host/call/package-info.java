@@ -1,7 +1,5 @@
-/**
- * Turns the calls of {@code RaftNode} and the requests of remote clients into requests of the
- * runtime, and delivers their outcomes.
- */
+/// Turns the calls of `RaftNode` and the requests of remote clients into requests of the runtime,
+/// and delivers their outcomes.
 @NullMarked
 package io.bowline.raft.host.call;
 

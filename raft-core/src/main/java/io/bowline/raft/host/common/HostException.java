@@ -1,13 +1,11 @@
 package io.bowline.raft.host.common;
 
-/**
- * A failure to open, create or destroy a replica or directory. The message gives the cause and the
- * remedy. The public API converts this exception to a {@code RaftException}.
- */
+/// A failure to open, create or destroy a replica or directory. The message gives the cause and the
+/// remedy. The public API converts this exception to a `RaftException`.
 public final class HostException extends Exception {
   private static final long serialVersionUID = 1L;
 
-  /** The causes that {@code RaftException.Reason} documents. */
+  /// The causes that `RaftException.Reason` documents.
   public enum Reason {
     NO_DIRECTORY,
     MADE_BY_BOOTSTRAP,
@@ -32,7 +30,7 @@ public final class HostException extends Exception {
     this.reason = Reason.OTHER;
   }
 
-  /** Wraps an exception from a lower layer and reuses its message, which needs no added context. */
+  /// Wraps an exception from a lower layer and reuses its message, which needs no added context.
   public static HostException of(Throwable cause) {
     return new HostException(String.valueOf(cause.getMessage()), cause);
   }

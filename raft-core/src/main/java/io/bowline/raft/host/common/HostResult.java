@@ -1,21 +1,19 @@
 package io.bowline.raft.host.common;
 
-/**
- * The result of opening, creating, checking or destroying a replica.
- *
- * @param detail the cause and the remedy; empty on success
- */
+/// The result of opening, creating, checking or destroying a replica.
+///
+/// @param detail the cause and the remedy; empty on success
 public record HostResult(Status status, String detail) {
   public static final HostResult DONE = new HostResult(Status.DONE, "");
 
-  /** The prefixes are frozen: they are the wire format, and {@code GroupAdmin} documents them. */
+  /// The prefixes are frozen: they are the wire format, and `GroupAdmin` documents them.
   public enum Status {
     DONE(""),
-    /** The host has kept the replica that it was asked to destroy. */
+    /// The host has kept the replica that it was asked to destroy.
     REFUSED("refused: "),
-    /** The host has changed nothing, because a newer request may have overtaken this one. */
+    /// The host has changed nothing, because a newer request may have overtaken this one.
     STALE("stale request: "),
-    /** The operation may have taken effect in whole or in part. */
+    /// The operation may have taken effect in whole or in part.
     FAILED("");
 
     private final String prefix;
@@ -37,7 +35,7 @@ public record HostResult(Status status, String detail) {
     return new HostResult(Status.FAILED, detail);
   }
 
-  /** An exception without a message must not yield the empty text, which means success. */
+  /// An exception without a message must not yield the empty text, which means success.
   public static HostResult failed(Exception cause) {
     String message = cause.getMessage();
     return failed(message == null || message.isEmpty() ? cause.toString() : message);
@@ -47,12 +45,12 @@ public record HostResult(Status status, String detail) {
     return status == Status.DONE;
   }
 
-  /** Returns the form that host messages and {@code GroupsOutcome} carry. */
+  /// Returns the form that host messages and `GroupsOutcome` carry.
   public String text() {
     return status.prefix + detail;
   }
 
-  /** The inverse of {@link #text}. */
+  /// The inverse of [#text].
   public static HostResult parse(String text) {
     for (Status status : Status.values()) {
       if (!status.prefix.isEmpty() && text.startsWith(status.prefix)) {

@@ -1,7 +1,5 @@
-/**
- * The types that all host services use: the messages between hosts, the view of the open groups,
- * and {@code HostException}.
- */
+/// The types that all host services use: the messages between hosts, the view of the open groups,
+/// and `HostException`.
 @NullMarked
 package io.bowline.raft.host.common;
 

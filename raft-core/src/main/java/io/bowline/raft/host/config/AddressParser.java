@@ -2,24 +2,22 @@ package io.bowline.raft.host.config;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks that a member address has the form {@code host:port}, with an IPv6 address in brackets.
- * The transport may restrict hosts and ports further.
- */
+/// Checks that a member address has the form `host:port`, with an IPv6 address in brackets. The
+/// transport may restrict hosts and ports further.
 public final class AddressParser {
   private static final int MAX_PORT = 65_535;
 
-  /** Allows for a port and a host name of up to 253 characters (RFC 1035). */
+  /// Allows for a port and a host name of up to 253 characters (RFC 1035).
   private static final int MAX_LENGTH = 300;
 
   private AddressParser() {}
 
-  /** Returns whether the host stands for all interfaces, as 0.0.0.0 and [::] do. */
+  /// Returns whether the host stands for all interfaces, as 0.0.0.0 and [::] do.
   public static boolean isWildcard(String address) {
     return address.matches("(?i)([0.]+|\\*|\\[(::ffff)?[0:.]+]):[^:]+");
   }
 
-  /** Returns the reason why the address is invalid, or null if it is valid. */
+  /// Returns the reason why the address is invalid, or null if it is valid.
   public static @Nullable String problem(String address) {
     int colon = address.lastIndexOf(':');
     if (colon <= 0 || colon == address.length() - 1) {

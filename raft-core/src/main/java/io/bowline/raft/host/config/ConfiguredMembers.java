@@ -10,17 +10,13 @@ import io.bowline.raft.storage.Identity;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * The member list that the application passes when it opens a group. After bootstrap the list only
- * supplies fallback addresses and never changes the membership, because a startup configuration may
- * be older than the last membership change.
- */
+/// The member list that the application passes when it opens a group. After bootstrap the list only
+/// supplies fallback addresses and never changes the membership, because a startup configuration
+/// may be older than the last membership change.
 public record ConfiguredMembers(GroupId group, NodeId self, Membership list) {
 
-  /**
-   * Throws if the node is reopened during an unfinished bootstrap with a member list other than the
-   * one that it stored when the bootstrap began (identity.md rule 9).
-   */
+  /// Throws if the node is reopened during an unfinished bootstrap with a member list other than
+  /// the one that it stored when the bootstrap began (identity.md rule 9).
   public void requireUnchangedDuringBootstrap(Identity stored) throws HostException {
     boolean bootstrapping = !stored.founding().isComplete() && !stored.past().joined();
     if (bootstrapping && list.listHash() != stored.list().listHash()) {
@@ -41,13 +37,11 @@ public record ConfiguredMembers(GroupId group, NodeId self, Membership list) {
         + list.settings();
   }
 
-  /**
-   * Logs a warning if the configured list differs from the current membership.
-   *
-   * @param log the node's logger
-   * @param bootstrapped whether bootstrap is complete; until then only this node's address is
-   *     compared
-   */
+  /// Logs a warning if the configured list differs from the current membership.
+  ///
+  /// @param log the node's logger
+  /// @param bootstrapped whether bootstrap is complete; until then only this node's address is
+  ///   compared
   public void logDifferences(Membership current, boolean bootstrapped, GuardedLogger log) {
     warnIfOwnAddressDiffers(current, log);
     List<String> differences = bootstrapped ? differences(current) : List.of();
@@ -67,11 +61,9 @@ public record ConfiguredMembers(GroupId group, NodeId self, Membership list) {
     }
   }
 
-  /**
-   * Warns if a group's only member has stored another address than its host advertises. An import,
-   * a restore and a recovery store the address unchecked, and a wrong one shows only after the
-   * group has grown and another member leads.
-   */
+  /// Warns if a group's only member has stored another address than its host advertises. An import,
+  /// a restore and a recovery store the address unchecked, and a wrong one shows only after the
+  /// group has grown and another member leads.
   public static void warnIfSoleAddressDiffers(
       NodeId self, String advertised, Membership current, GuardedLogger log) {
     Member stored = current.member(self);
@@ -103,11 +95,9 @@ public record ConfiguredMembers(GroupId group, NodeId self, Membership list) {
     return differences;
   }
 
-  /**
-   * Warns if this node's configured address differs from its stored one. Peers connect to the
-   * stored address unless they are configured with the new one too, so this node may be able to
-   * reach them and yet receive no entries.
-   */
+  /// Warns if this node's configured address differs from its stored one. Peers connect to the
+  /// stored address unless they are configured with the new one too, so this node may be able to
+  /// reach them and yet receive no entries.
   private void warnIfOwnAddressDiffers(Membership current, GuardedLogger log) {
     Member stored = current.member(self);
     Member configured = list.member(self);

@@ -8,13 +8,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Validates the member list for a bootstrap: all members must be voters with distinct addresses.
- */
+/// Validates the member list for a bootstrap: all members must be voters with distinct addresses.
 public final class InitialMembersValidator {
   private InitialMembersValidator() {}
 
-  /** Returns every problem that prevents {@code self} from bootstrapping with this list. */
+  /// Returns every problem that prevents `self` from bootstrapping with this list.
   public static List<String> problems(Membership list, NodeId self) {
     List<String> problems = addressProblems(list);
     for (Member member : list.members()) {
@@ -46,10 +44,8 @@ public final class InitialMembersValidator {
     return List.copyOf(problems);
   }
 
-  /**
-   * Reports malformed and duplicate addresses in a member list. It checks both the list for a
-   * bootstrap and the fallback addresses that are passed to {@code GroupBuilder.resume}.
-   */
+  /// Reports malformed and duplicate addresses in a member list. It checks both the list for a
+  /// bootstrap and the fallback addresses that are passed to `GroupBuilder.resume`.
   public static List<String> addressProblems(Membership list) {
     List<String> problems = new ArrayList<>();
     Map<String, NodeId> addresses = new LinkedHashMap<>();

@@ -8,20 +8,16 @@ import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Validates the arguments of a membership change. Checks that depend on the current membership are
- * left to the leader.
- */
+/// Validates the arguments of a membership change. Checks that depend on the current membership are
+/// left to the leader.
 public final class MemberChangeValidator {
-  /**
-   * The largest number of individual changes in one membership change request: four for each member
-   * of the largest allowed group.
-   */
+  /// The largest number of individual changes in one membership change request: four for each
+  /// member of the largest allowed group.
   private static final int MAX_CHANGES = 4 * Membership.MAX_MEMBERS;
 
   private MemberChangeValidator() {}
 
-  /** Throws a {@code ConfigException} that lists every problem, if there are any. */
+  /// Throws a `ConfigException` that lists every problem, if there are any.
   public static void requireValid(List<MemberChange> changes, Duration within, long withinBytes) {
     Problems problems = new Problems("the membership change");
     problems.within("changes", changes.size(), 1, MAX_CHANGES);

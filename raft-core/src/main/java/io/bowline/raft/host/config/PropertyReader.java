@@ -18,16 +18,14 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/**
- * Reads typed values from the {@code bowline.*} keys of a {@link Properties} object. A missing,
- * blank or invalid value reads as empty, and {@link #throwIfInvalid} then reports all invalid ones
- * together. The keys that were asked for are the known keys. Not thread-safe.
- */
+/// Reads typed values from the `bowline.*` keys of a [Properties] object. A missing, blank or
+/// invalid value reads as empty, and [#throwIfInvalid] then reports all invalid ones together. The
+/// keys that were asked for are the known keys. Not thread-safe.
 public final class PropertyReader {
   private static final String PREFIX = "bowline.";
   private static final int MAX_SUGGESTION_EDITS = 3;
 
-  /** The system properties that Bowline's libraries, test kits and programs read. */
+  /// The system properties that Bowline's libraries, test kits and programs read.
   private static final List<String> JVM_PROPERTIES =
       List.of(
           "bowline.allowUndeclaredTables",
@@ -69,16 +67,14 @@ public final class PropertyReader {
     }
   }
 
-  /**
-   * Matches keys as Spring does, ignoring case, dashes and underscores. This also drops a byte
-   * order mark, which {@link Properties#load} leaves in the first key.
-   */
+  /// Matches keys as Spring does, ignoring case, dashes and underscores. This also drops a byte
+  /// order mark, which [Properties#load] leaves in the first key.
   private static String normalize(String key) {
     // After a byte order mark, load() reads a comment as a key. Keeping # and ! leaves it inactive.
     return key.toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9.#!]", "");
   }
 
-  /** Removes a trailing comment, padding and quotes, which no valid value contains. */
+  /// Removes a trailing comment, padding and quotes, which no valid value contains.
   private static String clean(String value) {
     return value
         .replaceAll("\\h", " ")
@@ -87,7 +83,7 @@ public final class PropertyReader {
         .replaceFirst("^([\"'])(.*)\\1$", "$2");
   }
 
-  /** Reads {@code bowline.NAME} with a parser that throws {@link IllegalArgumentException}. */
+  /// Reads `bowline.NAME` with a parser that throws [IllegalArgumentException].
   public <T> Optional<T> read(String name, Function<String, T> parser) {
     knownKeys.add(PREFIX + name);
     Property property = byNormalizedKey.get(normalize(PREFIX + name));
@@ -138,7 +134,7 @@ public final class PropertyReader {
     return (int) value;
   }
 
-  /** Calls a validating constructor. If it fails, records its problems and returns the fallback. */
+  /// Calls a validating constructor. If it fails, records its problems and returns the fallback.
   public <T> T validate(Supplier<T> constructor, T fallback) {
     try {
       return constructor.get();
@@ -156,13 +152,11 @@ public final class PropertyReader {
     return List.copyOf(knownKeys);
   }
 
-  /**
-   * Records a problem for each {@code bowline.*} key that is neither known nor listed. Neither the
-   * problems nor the warnings have values, which may be secrets.
-   *
-   * @return a warning for each unknown key that only resembles those, such as {@code BOWLINE_PORT}.
-   *     It may belong to the CLI, or come from Kubernetes
-   */
+  /// Records a problem for each `bowline.*` key that is neither known nor listed. Neither the
+  /// problems nor the warnings have values, which may be secrets.
+  ///
+  /// @return a warning for each unknown key that only resembles those, such as `BOWLINE_PORT`. It
+  ///   may belong to the CLI, or come from Kubernetes
   public List<String> checkUnknownKeys(Collection<String> otherKeys) {
     List<String> valid = Stream.concat(knownKeys.stream(), otherKeys.stream()).toList();
     Map<String, Property> unknown = new TreeMap<>(byNormalizedKey);
@@ -194,7 +188,7 @@ public final class PropertyReader {
         .orElse("see docs/operations/configuration.md");
   }
 
-  /** Returns the Levenshtein distance. */
+  /// Returns the Levenshtein distance.
   private static int editDistance(String from, String to) {
     int[] previous = IntStream.rangeClosed(0, to.length()).toArray();
     for (int i = 0; i < from.length(); i++) {

@@ -5,15 +5,13 @@ import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.storage.RaftStorage;
 
-/** Checks, before a node starts, that its state machine can be restored from the stored data. */
+/// Checks, before a node starts, that its state machine can be restored from the stored data.
 public final class RestorePrecheck {
   private RestorePrecheck() {}
 
-  /**
-   * Checks the storage of a state machine that is not {@code Snapshottable}. It must have neither
-   * snapshots nor a compacted log, because the state machine would start empty and miss the
-   * compacted entries.
-   */
+  /// Checks the storage of a state machine that is not `Snapshottable`. It must have neither
+  /// snapshots nor a compacted log, because the state machine would start empty and miss the
+  /// compacted entries.
   public static void requireWholeLog(
       GuardedLogger log, GroupId group, Class<?> stateMachine, RaftStorage opened)
       throws HostException {

@@ -18,12 +18,10 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Inspects a group's storage before anything is modified. It rejects a bootstrap, join or resume
- * that does not match what is stored, and logs how the storage was opened.
- *
- * @param owner the stored identity, or {@code null} if the storage is empty
- */
+/// Inspects a group's storage before anything is modified. It rejects a bootstrap, join or resume
+/// that does not match what is stored, and logs how the storage was opened.
+///
+/// @param owner the stored identity, or `null` if the storage is empty
 public record StoragePrecheck(
     String storageName, GroupId group, NodeId self, @Nullable Identity owner) {
   public static StoragePrecheck inspect(
@@ -41,10 +39,8 @@ public record StoragePrecheck(
     return owner == null;
   }
 
-  /**
-   * Throws if the storage is empty and {@code other} holds a usable replica of this group and node.
-   * A restore was then probably given the wrong path, and a new replica would hide its data.
-   */
+  /// Throws if the storage is empty and `other` holds a usable replica of this group and node. A
+  /// restore was then probably given the wrong path, and a new replica would hide its data.
   public void requireNotMisplacedIn(GroupStorageProvider other, Path otherPath)
       throws HostException {
     Identity found;
@@ -61,7 +57,7 @@ public record StoragePrecheck(
     }
   }
 
-  /** Throws if a new host directory would hide the log of either layout, one level off. */
+  /// Throws if a new host directory would hide the log of either layout, one level off.
   public static void requireHostNotMisplaced(Disk disk, Path directory) throws HostException {
     try {
       if (SharedLog.exists(disk, directory)) {
@@ -78,7 +74,7 @@ public record StoragePrecheck(
     }
   }
 
-  /** Throws if a new log in the given directory would hide a host directory, one level off. */
+  /// Throws if a new log in the given directory would hide a host directory, one level off.
   public static void requireNoHostDirectoryNear(Disk disk, Path directory) throws HostException {
     for (Path other : ServiceDirectory.oneLevelOff(directory)) {
       if (isHostDirectory(disk, other)) {
@@ -105,7 +101,7 @@ public record StoragePrecheck(
     }
   }
 
-  /** An unfinished {@code bowline disaster apply} fences a host directory with a group's file. */
+  /// An unfinished `bowline disaster apply` fences a host directory with a group's file.
   public static void requireHostNotFenced(Disk disk, Path directory) throws HostException {
     Identity found = groupIdentity(disk, directory);
     if (found == null) {
@@ -127,9 +123,7 @@ public record StoragePrecheck(
             .formatted(found, contents, expected));
   }
 
-  /**
-   * Rejects a second bootstrap, which would discard the replica's vote and acknowledged entries.
-   */
+  /// Rejects a second bootstrap, which would discard the replica's vote and acknowledged entries.
   public void requireEmptyToBootstrap() throws HostException {
     if (owner != null) {
       boolean joined = owner.past().joined();
@@ -141,11 +135,9 @@ public record StoragePrecheck(
     }
   }
 
-  /**
-   * Throws if {@code join()} is called on storage that {@code bootstrap()} created. The caller
-   * expects a new replica, so opening the storage would hide that it already holds data, possibly
-   * of a different group.
-   */
+  /// Throws if `join()` is called on storage that `bootstrap()` created. The caller expects a new
+  /// replica, so opening the storage would hide that it already holds data, possibly of a different
+  /// group.
   public void requireJoinable() throws HostException {
     if (owner != null && !owner.past().joined()) {
       throw new HostException(
@@ -178,7 +170,7 @@ public record StoragePrecheck(
         + describeHistory(found);
   }
 
-  /** Describes whether the replica was created or resumed. */
+  /// Describes whether the replica was created or resumed.
   public String describeOpened(String call, Identity opened) {
     String done =
         owner != null

@@ -26,58 +26,51 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Opens a host's data directories, and rebuilds a corrupt one from its peers (identity.md rules 21
- * and 22). To Raft, a rebuild is the death of one member and the arrival of another:
- *
- * <ol>
- *   <li>Opening the directory fails twice with a checksum error.
- *   <li>The leader of every group in it agrees ({@link RebuildDecision}). Until then, nothing
- *       changes.
- *   <li>The old files are set aside, and joining replicas are created ({@link RebuildJournal}).
- *   <li>The leaders replace the old incarnations ({@link ReplicaReplacer}).
- *   <li>The old files are deleted, unless they may hold a replica that no peer has accounted for.
- * </ol>
- *
- * <p>The first three steps block the opening thread. After a crash, the next start continues from
- * the journal, even if rebuilding has been turned off. Thread-safe for different directories.
- */
+/// Opens a host's data directories, and rebuilds a corrupt one from its peers (identity.md rules 21
+/// and 22). To Raft, a rebuild is the death of one member and the arrival of another:
+///
+/// 1. Opening the directory fails twice with a checksum error.
+/// 2. The leader of every group in it agrees ([RebuildDecision]). Until then, nothing changes.
+/// 3. The old files are set aside, and joining replicas are created ([RebuildJournal]).
+/// 4. The leaders replace the old incarnations ([ReplicaReplacer]).
+/// 5. The old files are deleted, unless they may hold a replica that no peer has accounted for.
+///
+/// The first three steps block the opening thread. After a crash, the next start continues from the
+/// journal, even if rebuilding has been turned off. Thread-safe for different directories.
 public final class DirectoryRebuilder {
-  /** A disk that keeps corrupting data needs an operator, not another copy of the data. */
+  /// A disk that keeps corrupting data needs an operator, not another copy of the data.
   private static final int MAX_REBUILDS = 3;
 
-  /** How long a rebuild counts toward {@link #MAX_REBUILDS}. */
+  /// How long a rebuild counts toward [#MAX_REBUILDS].
   private static final Duration REBUILD_PERIOD = Duration.ofDays(90);
 
   private static final long CHECK_INTERVAL_NANOS = 100_000_000L;
   private static final int CHECKS_PER_LOG_LINE = 100;
 
-  /** A retried open waits less, because it delays a destroy, and another retry will follow. */
+  /// A retried open waits less, because it delays a destroy, and another retry will follow.
   private static final long MAX_RETRY_WAIT_NANOS = 10_000_000_000L;
 
-  /** How long the host keeps asking after an open gave up, so that a retry finds the answers. */
+  /// How long the host keeps asking after an open gave up, so that a retry finds the answers.
   private static final long KEEP_ASKING_NANOS = 30_000_000_000L;
 
-  /** The steps that differ between a group's own directory and a host directory. */
+  /// The steps that differ between a group's own directory and a host directory.
   interface Layout {
-    /** Reads which replicas the corrupt directory holds, without changing it. */
+    /// Reads which replicas the corrupt directory holds, without changing it.
     RebuildDecision.Contents inspect() throws IOException;
 
-    /** Durably creates a joining replica for each group that has none, and closes the storage. */
+    /// Durably creates a joining replica for each group that has none, and closes the storage.
     void createReplicas(Set<GroupId> groups) throws IOException;
   }
 
-  /** Opens a directory in the ordinary way. It must change nothing if the directory is corrupt. */
+  /// Opens a directory in the ordinary way. It must change nothing if the directory is corrupt.
   public interface Opener<T> {
     T open() throws HostException;
   }
 
-  /**
-   * A directory to open.
-   *
-   * @param group its only group, or null for a host directory
-   * @param peers the addresses that the application has configured, if any
-   */
+  /// A directory to open.
+  ///
+  /// @param group its only group, or null for a host directory
+  /// @param peers the addresses that the application has configured, if any
   public record Target(
       Path path, @Nullable GroupId group, Map<NodeId, String> peers, Layout layout) {}
 
@@ -91,7 +84,7 @@ public final class DirectoryRebuilder {
   private final ReplacementService service;
   private final ReplicaReplacer.LocalReplicas local;
 
-  /** How long an open waits for the leaders, or null if rebuilding is off. */
+  /// How long an open waits for the leaders, or null if rebuilding is off.
   private final @Nullable Duration maxWait;
 
   private final Map<Path, Inquiry> inquiries = new ConcurrentSkipListMap<>();
@@ -112,12 +105,12 @@ public final class DirectoryRebuilder {
     this.maxWait = maxWait;
   }
 
-  /** Whether the host may replace corrupt data from its peers without an operator. */
+  /// Whether the host may replace corrupt data from its peers without an operator.
   public boolean isEnabled() {
     return maxWait != null;
   }
 
-  /** Whether the group's replica on this host is in a directory that is being rebuilt. */
+  /// Whether the group's replica on this host is in a directory that is being rebuilt.
   public boolean isRebuilding(GroupId group) {
     Placement placement = service.placement();
     return rebuilds.values().stream().anyMatch(rebuild -> rebuild.groups().contains(group))
@@ -144,7 +137,7 @@ public final class DirectoryRebuilder {
     return continueAndOpen(target, opener);
   }
 
-  /** Either step can find corruption, because an interrupted rebuild reopens the new files. */
+  /// Either step can find corruption, because an interrupted rebuild reopens the new files.
   private <T> T continueAndOpen(Target target, Opener<T> opener) throws HostException {
     continueRebuild(target);
     return opener.open();
@@ -259,7 +252,7 @@ public final class DirectoryRebuilder {
     return new Inquiry(poll, lastUsed);
   }
 
-  /** Carries out the remaining steps of the rebuild that the journal records, if there is one. */
+  /// Carries out the remaining steps of the rebuild that the journal records, if there is one.
   private void continueRebuild(Target target) throws HostException {
     try {
       RebuildJournal journal = journal(target);
@@ -332,10 +325,8 @@ public final class DirectoryRebuilder {
     }
   }
 
-  /**
-   * Applies the confirmation and the bound of a rebuild to one opening of a group's database. The
-   * journal in the database's directory only counts, because no file is set aside.
-   */
+  /// Applies the confirmation and the bound of a rebuild to one opening of a group's database. The
+  /// journal in the database's directory only counts, because no file is set aside.
   public final class DatabaseGate implements HealingGate {
     private final GroupId group;
     private final Map<NodeId, String> peers;
@@ -348,7 +339,7 @@ public final class DirectoryRebuilder {
       this.isRetry = isRetry;
     }
 
-    /** The index that the database's replacement must reach, or 0 if none was approved. */
+    /// The index that the database's replacement must reach, or 0 if none was approved.
     public long healingIndex() {
       return healingIndex;
     }

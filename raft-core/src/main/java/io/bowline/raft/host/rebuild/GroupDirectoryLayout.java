@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
-/** The steps of a rebuild that are specific to a group's own directory. */
+/// The steps of a rebuild that are specific to a group's own directory.
 public record GroupDirectoryLayout(
     ClusterId cluster,
     NodeId node,

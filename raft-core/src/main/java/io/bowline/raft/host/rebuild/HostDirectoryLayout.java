@@ -18,7 +18,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 
-/** The steps of a rebuild that are specific to a host directory. */
+/// The steps of a rebuild that are specific to a host directory.
 public record HostDirectoryLayout(
     ClusterId cluster,
     NodeId node,

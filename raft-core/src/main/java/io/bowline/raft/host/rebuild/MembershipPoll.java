@@ -22,37 +22,33 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Repeatedly asks the peers about the groups that this host belongs to, and keeps the newest
- * committed membership of each. It needs no local replica. It learns the peers' addresses from its
- * creator, from their announcements and from the reported memberships.
- *
- * <p>A host that missed the destruction of a group still reports it, even after a new group has
- * taken the name. Log indexes of the two cannot be compared, so reports are kept per bootstrap ID.
- *
- * <p>Thread-safe. The transport is called only from {@link #tick}, and never under the lock.
- */
+/// Repeatedly asks the peers about the groups that this host belongs to, and keeps the newest
+/// committed membership of each. It needs no local replica. It learns the peers' addresses from its
+/// creator, from their announcements and from the reported memberships.
+///
+/// A host that missed the destruction of a group still reports it, even after a new group has taken
+/// the name. Log indexes of the two cannot be compared, so reports are kept per bootstrap ID.
+///
+/// Thread-safe. The transport is called only from [#tick], and never under the lock.
 public final class MembershipPoll {
   private static final long QUERY_INTERVAL_NANOS = 1_000_000_000L;
 
-  /** How long a leader's report counts, measured from the query that it answers. */
+  /// How long a leader's report counts, measured from the query that it answers.
   private static final long REPORT_LIFETIME_NANOS = 10_000_000_000L;
 
-  /** How long to wait for the remaining peers after the first one has answered. */
+  /// How long to wait for the remaining peers after the first one has answered.
   private static final long SILENT_PEER_NANOS = 5_000_000_000L;
 
   private static final int MAX_PEERS = 1024;
   private static final int MAX_GROUPS = 100_000;
   private static final int MAX_HISTORIES_PER_GROUP = 8;
 
-  /**
-   * The current knowledge about a group.
-   *
-   * @param leader the host that recently reported that it leads, if any
-   * @param hasQuorum whether that leader confirmed its quorum under this membership
-   * @param healingIndex the index that a snapshot must reach to replace a database that cannot
-   *     open, or 0 if the leader does not approve that
-   */
+  /// The current knowledge about a group.
+  ///
+  /// @param leader the host that recently reported that it leads, if any
+  /// @param hasQuorum whether that leader confirmed its quorum under this membership
+  /// @param healingIndex the index that a snapshot must reach to replace a database that cannot
+  ///   open, or 0 if the leader does not approve that
   record GroupReport(
       Membership membership,
       @Nullable NodeId leader,
@@ -62,7 +58,7 @@ public final class MembershipPoll {
 
   private record LeaderClaim(NodeId leader, MembershipReport report) {}
 
-  /** The reports that share a group name and a bootstrap ID. */
+  /// The reports that share a group name and a bootstrap ID.
   private static final class History {
     MembershipReport newest;
     @Nullable LeaderClaim claim;
@@ -131,7 +127,7 @@ public final class MembershipPoll {
     return id;
   }
 
-  /** Adds a peer to ask. A second address for it is used as a fallback. */
+  /// Adds a peer to ask. A second address for it is used as a fallback.
   public synchronized void addPeer(NodeId peer, String address) {
     List<String> known = addresses.getOrDefault(peer, List.of());
     if (!peer.equals(self) && !known.contains(address) && addresses.size() < MAX_PEERS) {
@@ -139,7 +135,7 @@ public final class MembershipPoll {
     }
   }
 
-  /** Dials new peers and sends a query if one is due. Calls must not overlap. */
+  /// Dials new peers and sends a query if one is due. Calls must not overlap.
   void tick() {
     Map<NodeId, List<String>> peers;
     synchronized (this) {
@@ -156,7 +152,7 @@ public final class MembershipPoll {
     }
   }
 
-  /** Releases the connections, after the last tick. */
+  /// Releases the connections, after the last tick.
   void disconnect() {
     dial(Map.of());
   }
@@ -220,11 +216,9 @@ public final class MembershipPoll {
     return history;
   }
 
-  /**
-   * Returns one report per group name. Of several groups with one name, it prefers the group that
-   * has a leader, and then the group that lists this host, so that no lost replica is overlooked
-   * during an election.
-   */
+  /// Returns one report per group name. Of several groups with one name, it prefers the group that
+  /// has a leader, and then the group that lists this host, so that no lost replica is overlooked
+  /// during an election.
   synchronized Map<GroupId, GroupReport> reports() {
     Comparator<GroupReport> preference =
         Comparator.comparing((GroupReport report) -> report.leader() != null)
@@ -254,10 +248,8 @@ public final class MembershipPoll {
         bootstrapId);
   }
 
-  /**
-   * Returns whether a leader with a confirmed quorum lists the replica as removed. Mere absence
-   * from a membership proves nothing, and without a quorum the replica may be needed for recovery.
-   */
+  /// Returns whether a leader with a confirmed quorum lists the replica as removed. Mere absence
+  /// from a membership proves nothing, and without a quorum the replica may be needed for recovery.
   public boolean provesRemoval(GroupId group, FoundingId bootstrapId, Incarnation replica) {
     GroupReport report = reports().get(group);
     return report != null
@@ -266,7 +258,7 @@ public final class MembershipPoll {
         && report.membership().removedAt(replica).isPresent();
   }
 
-  /** Returns and forgets the reason why the group's leader last refused a replacement. */
+  /// Returns and forgets the reason why the group's leader last refused a replacement.
   synchronized @Nullable String takeProblem(GroupId group) {
     return problems.remove(group);
   }
@@ -275,7 +267,7 @@ public final class MembershipPoll {
     return placed.contains(group);
   }
 
-  /** Whether every peer has reported all its groups, or one has and the others had time to. */
+  /// Whether every peer has reported all its groups, or one has and the others had time to.
   public synchronized boolean isComplete() {
     return !fullyReported.isEmpty()
         && (fullyReported.containsAll(addresses.keySet())

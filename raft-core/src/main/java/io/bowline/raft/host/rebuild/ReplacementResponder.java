@@ -30,23 +30,19 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Serves a peer that has lost its data. It reports the memberships of this host's groups and, where
- * this host leads, replaces the peer's lost replica with an ordinary membership change.
- *
- * <p>A peer can ask only for its own replacement, and must name the lost incarnation. A delayed or
- * repeated request therefore cannot remove a later replica. Thread-safe and non-blocking.
- */
+/// Serves a peer that has lost its data. It reports the memberships of this host's groups and,
+/// where this host leads, replaces the peer's lost replica with an ordinary membership change.
+///
+/// A peer can ask only for its own replacement, and must name the lost incarnation. A delayed or
+/// repeated request therefore cannot remove a later replica. Thread-safe and non-blocking.
 final class ReplacementResponder {
   // Reports share a bounded queue with heartbeats, so they are sent in slices.
   private static final int GROUPS_PER_SLICE = 128;
   private static final long SLICE_INTERVAL_NANOS = 50_000_000L;
   private static final long CONFIRM_TIMEOUT_NANOS = 2_000_000_000L;
 
-  /**
-   * The timeout of one attempt. It is short because the attempt blocks other membership changes. A
-   * learner keeps catching up between attempts.
-   */
+  /// The timeout of one attempt. It is short because the attempt blocks other membership changes. A
+  /// learner keeps catching up between attempts.
   private static final long CHANGE_TIMEOUT_NANOS = 15_000_000_000L;
 
   private static final int MAX_PROBLEM_LENGTH = 2_000;
@@ -57,7 +53,7 @@ final class ReplacementResponder {
   private final Set<NodeId> peersBeingAnswered = ConcurrentHashMap.newKeySet();
   private final Set<GroupId> groupsBeingChanged = ConcurrentHashMap.newKeySet();
 
-  /** Null unless the host runs with autopilot. */
+  /// Null unless the host runs with autopilot.
   volatile ReplacementService.@Nullable Placement placement;
 
   ReplacementResponder(
@@ -85,7 +81,7 @@ final class ReplacementResponder {
     }
   }
 
-  /** Whether the peer is a member or may have been one. Removals do not record the node ID. */
+  /// Whether the peer is a member or may have been one. Removals do not record the node ID.
   private static boolean concerns(NodeId peer, Replica replica) {
     Membership membership = replica.runtime().membership();
     return replica.runtime().bootstrapId() != null
@@ -159,7 +155,7 @@ final class ReplacementResponder {
         });
   }
 
-  /** A leader cannot tell a damaged follower from a drained one, so neither counts. */
+  /// A leader cannot tell a damaged follower from a drained one, so neither counts.
   private static boolean hasServingQuorum(Replica leader, CoreStatus core, NodeId asking) {
     List<Member> voters =
         core.effective().members().stream().filter(member -> member.role().votes()).toList();
@@ -205,7 +201,7 @@ final class ReplacementResponder {
             });
   }
 
-  /** Returns why the change cannot proceed, or an empty string if it is done or only needs time. */
+  /// Returns why the change cannot proceed, or an empty string if it is done or only needs time.
   private static String problem(MembershipOutcome outcome) {
     return outcome instanceof MembershipOutcome.Refused refused
             && refused.reason() != MembershipOutcome.Reason.NOT_CAUGHT_UP
@@ -213,10 +209,8 @@ final class ReplacementResponder {
         : "";
   }
 
-  /**
-   * A linearizable read of nothing. It succeeds only if a quorum answers a heartbeat that was sent
-   * after the query arrived. The asking replica is not running, so other voters form that quorum.
-   */
+  /// A linearizable read of nothing. It succeeds only if a quorum answers a heartbeat that was sent
+  /// after the query arrived. The asking replica is not running, so other voters form that quorum.
   private static final class QuorumCheck extends Query {
     private final Consumer<Boolean> result;
 

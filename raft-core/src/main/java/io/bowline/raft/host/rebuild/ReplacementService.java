@@ -24,27 +24,25 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A host's endpoint for replacing lost replicas. It runs this host's {@link MembershipPoll}s, and
- * passes the requests of other hosts to the {@link ReplacementResponder}. Thread-safe.
- */
+/// A host's endpoint for replacing lost replicas. It runs this host's [MembershipPoll]s, and passes
+/// the requests of other hosts to the [ReplacementResponder]. Thread-safe.
 public final class ReplacementService {
   private static final GuardedLogger LOG = GuardedLogger.of(ReplacementService.class);
   private static final long CONNECTION_NANOS = 30_000_000_000L;
   private static final long TICK_NANOS = 100_000_000L;
   private static final long ANNOUNCE_INTERVAL_NANOS = 1_000_000_000L;
 
-  /** The knowledge of autopilot that peers need to find their lost replicas. Thread-safe. */
+  /// The knowledge of autopilot that peers need to find their lost replicas. Thread-safe.
   public interface Placement {
     boolean isPlaced(GroupId group);
 
-    /** Whether this host may store groups that it has not opened yet. */
+    /// Whether this host may store groups that it has not opened yet.
     boolean isOpeningGroups();
 
-    /** Reports the end of a rebuild: each of these groups has removed this host's lost replica. */
+    /// Reports the end of a rebuild: each of these groups has removed this host's lost replica.
     void onRebuilt(Set<GroupId> groups);
 
-    /** Whether the group was passed to {@link #onRebuilt}, and its replica may not be open yet. */
+    /// Whether the group was passed to [#onRebuilt], and its replica may not be open yet.
     boolean awaitsSuccessor(GroupId group);
   }
 
@@ -56,7 +54,7 @@ public final class ReplacementService {
   private final ReplacementResponder responder;
   private final Map<Long, MembershipPoll> polls = new ConcurrentSkipListMap<>();
 
-  /** Starts at a random value, so that a report to an earlier process matches no poll. */
+  /// Starts at a random value, so that a report to an earlier process matches no poll.
   private long lastPollId; // guarded by this
 
   private final AtomicBoolean connectingBack = new AtomicBoolean();
@@ -78,10 +76,8 @@ public final class ReplacementService {
     this.lastPollId = environment.random("membership polls").nextLong();
   }
 
-  /**
-   * Sends this host's address to its peers, now and then once a second. A peer whose files are
-   * corrupt may have no other way to learn whom to ask.
-   */
+  /// Sends this host's address to its peers, now and then once a second. A peer whose files are
+  /// corrupt may have no other way to learn whom to ask.
   public void startAnnouncing() {
     Map<NodeId, String> knownAs = new TreeMap<>();
     for (OpenGroups.Replica replica : openGroups.replicas()) {
@@ -96,12 +92,10 @@ public final class ReplacementService {
     cancelAnnouncement = after(ANNOUNCE_INTERVAL_NANOS, this::startAnnouncing);
   }
 
-  /**
-   * Starts asking the leaders to confirm their quorums, for a {@link RebuildDecision}.
-   *
-   * @param onlyGroup the group to ask about, or null for all groups
-   * @param isAbandoned stops the poll once it returns true
-   */
+  /// Starts asking the leaders to confirm their quorums, for a [RebuildDecision].
+  ///
+  /// @param onlyGroup the group to ask about, or null for all groups
+  /// @param isAbandoned stops the poll once it returns true
   public MembershipPoll askLeaders(@Nullable GroupId onlyGroup, BooleanSupplier isAbandoned) {
     MembershipPoll poll = newPoll(onlyGroup, true);
     start(
@@ -114,12 +108,10 @@ public final class ReplacementService {
     return poll;
   }
 
-  /**
-   * Starts replacing lost replicas.
-   *
-   * @param known the lost replicas, or null to learn them from the peers
-   * @param progress called on a background thread; must not block or throw
-   */
+  /// Starts replacing lost replicas.
+  ///
+  /// @param known the lost replicas, or null to learn them from the peers
+  /// @param progress called on a background thread; must not block or throw
   public ReplicaReplacer replace(
       @Nullable List<LostReplica> known,
       Predicate<GroupId> selection,
@@ -141,12 +133,12 @@ public final class ReplacementService {
     responder.placement = placement;
   }
 
-  /** Returns null if the host runs without autopilot. */
+  /// Returns null if the host runs without autopilot.
   @Nullable Placement placement() {
     return responder.placement;
   }
 
-  /** Sends this host's address to a peer that may have lost it. */
+  /// Sends this host's address to a peer that may have lost it.
   public void announceTo(NodeId peer, GroupId group) {
     OpenGroups.Replica replica = openGroups.replica(group);
     Member own = replica == null ? null : replica.runtime().membership().member(self);
@@ -154,9 +146,7 @@ public final class ReplacementService {
         peer, new HostMessage.HostAddress(own == null ? transport.address() : own.address()));
   }
 
-  /**
-   * Dials the hosts that announce themselves in the next 30 s, so that this host can answer them.
-   */
+  /// Dials the hosts that announce themselves in the next 30 s, so that this host can answer them.
   public void connectBack(GroupId group) {
     if (connectingBack.compareAndSet(false, true)) {
       long start = environment.nanoTime();
@@ -195,7 +185,7 @@ public final class ReplacementService {
     after(TICK_NANOS, () -> tick(poll, onTick));
   }
 
-  /** Schedules a background task, and returns the action that cancels it. */
+  /// Schedules a background task, and returns the action that cancels it.
   private Runnable after(long delayNanos, Runnable task) {
     return stopped
         ? () -> {}

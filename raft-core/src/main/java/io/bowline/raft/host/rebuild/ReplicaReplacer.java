@@ -25,36 +25,32 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Gets this host's lost replicas replaced by new ones, a few groups at a time. It serves both a
- * rebuild, which knows its lost replicas, and an emptied host, which learns them from its peers.
- *
- * <p>It stores nothing. Each tick compares the committed memberships with the local replicas and
- * asks the leaders for what is missing, so it survives lost messages, leader changes and restarts.
- *
- * <p>Ticks do not overlap. {@link #result} may be used from any thread.
- */
+/// Gets this host's lost replicas replaced by new ones, a few groups at a time. It serves both a
+/// rebuild, which knows its lost replicas, and an emptied host, which learns them from its peers.
+///
+/// It stores nothing. Each tick compares the committed memberships with the local replicas and asks
+/// the leaders for what is missing, so it survives lost messages, leader changes and restarts.
+///
+/// Ticks do not overlap. [#result] may be used from any thread.
 public final class ReplicaReplacer {
-  /** Limits the snapshots that peers send to this host at once. */
+  /// Limits the snapshots that peers send to this host at once.
   public static final int MAX_CONCURRENT = 8;
 
   private static final GuardedLogger LOG = GuardedLogger.of(ReplicaReplacer.class);
   private static final long RESEND_NANOS = 1_000_000_000L;
   private static final long BACKOFF_NANOS = 5_000_000_000L;
 
-  /** The replicas that this host stores, whether or not they are open. */
+  /// The replicas that this host stores, whether or not they are open.
   public interface LocalReplicas {
-    /** Returns the incarnation of the group's replica, or null if there is none. */
+    /// Returns the incarnation of the group's replica, or null if there is none.
     @Nullable Incarnation incarnation(GroupId group);
 
-    /**
-     * Opens a joining replica. Fails while a destroy that the host accepted after {@code
-     * sinceNanos} silences the group.
-     */
+    /// Opens a joining replica. Fails while a destroy that the host accepted after `sinceNanos`
+    /// silences the group.
     CompletableFuture<HostResult> joinUnlessDestroyed(GroupId group, long sinceNanos);
   }
 
-  /** The state of one group that still lists a lost replica. */
+  /// The state of one group that still lists a lost replica.
   private static final class Attempt {
     String problem = "the replacement has not started yet";
     @Nullable String lastFailure;
@@ -81,12 +77,10 @@ public final class ReplicaReplacer {
   private final Set<GroupId> active = new TreeSet<>();
   private volatile HostReplacement status = new HostReplacement(false, 0, 0, Map.of());
 
-  /**
-   * Creates a replacer.
-   *
-   * @param known the lost replicas, whose successors the application opens. If null, every member
-   *     with this node's ID that the host does not store is lost, and its successor is created here
-   */
+  /// Creates a replacer.
+  ///
+  /// @param known the lost replicas, whose successors the application opens. If null, every member
+  ///   with this node's ID that the host does not store is lost, and its successor is created here
   ReplicaReplacer(
       NodeId self,
       NodeEnvironment environment,
@@ -110,7 +104,7 @@ public final class ReplicaReplacer {
     poll.whenStopped(() -> result.complete(status));
   }
 
-  /** Completes when all groups are done, at the timeout, or when the replacer or host stops. */
+  /// Completes when all groups are done, at the timeout, or when the replacer or host stops.
   public CompletableFuture<HostReplacement> result() {
     return result;
   }
@@ -244,7 +238,7 @@ public final class ReplicaReplacer {
     }
   }
 
-  /** Gives up the group's turn, so that a group that cannot be replaced delays no other. */
+  /// Gives up the group's turn, so that a group that cannot be replaced delays no other.
   private void backOff(GroupId group, Attempt attempt, String problem, long now) {
     if (!problem.equals(attempt.lastFailure)) {
       LOG.withContext(self, group).warn(null, "cannot replace the lost replica yet: " + problem);

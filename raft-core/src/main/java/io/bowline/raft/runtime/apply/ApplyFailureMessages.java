@@ -9,11 +9,11 @@ import io.bowline.raft.runtime.exec.TimerFailedException;
 import io.bowline.raft.runtime.exec.UndecodableRowException;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 
-/** Builds the halt reasons for failures on the apply stage. Each includes a remedy. */
+/// Builds the halt reasons for failures on the apply stage. Each includes a remedy.
 final class ApplyFailureMessages {
   private ApplyFailureMessages() {}
 
-  /** Describes an exception that the state machine or its codec threw during a batch. */
+  /// Describes an exception that the state machine or its codec threw during a batch.
   static String reason(ApplyCursor cursor, Throwable thrown) {
     UndecodableRowException row = CauseChain.find(thrown, UndecodableRowException.class);
     if (row != null) {
@@ -71,7 +71,7 @@ final class ApplyFailureMessages {
             : "");
   }
 
-  /** A RocksService never rejects a command for a cause that other replicas may not meet. */
+  /// A RocksService never rejects a command for a cause that other replicas may not meet.
   private static boolean isRejectable(Throwable thrown) {
     return thrown instanceof Exception
         && !CauseChain.contains(thrown, Error.class)
@@ -79,7 +79,7 @@ final class ApplyFailureMessages {
         && !CauseChain.contains(thrown, InterruptedException.class);
   }
 
-  /** Describes an exception thrown on the apply stage outside a batch. */
+  /// Describes an exception thrown on the apply stage outside a batch.
   static String reason(long lastApplied, Throwable thrown) {
     return ExceptionRedactor.redact(thrown)
         + " on the apply stage, after index "

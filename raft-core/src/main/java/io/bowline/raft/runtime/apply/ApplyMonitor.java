@@ -11,11 +11,9 @@ import io.bowline.raft.runtime.request.Proposal;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Times each state machine batch, and warns about slow batches and replies that fail to encode.
- *
- * <p>Owned by the apply stage.
- */
+/// Times each state machine batch, and warns about slow batches and replies that fail to encode.
+///
+/// Owned by the apply stage.
 public final class ApplyMonitor {
   private static final long SLOW_NANOS = 500_000_000L;
   private static final long WARNING_INTERVAL_NANOS = 60_000_000_000L;
@@ -35,13 +33,13 @@ public final class ApplyMonitor {
     this.log = environment.log(ApplyMonitor.class);
   }
 
-  /** Called just before the state machine receives a batch. */
+  /// Called just before the state machine receives a batch.
   void onBatchStarted(long nowNanos) {
     beganNanos = nowNanos;
     applyEvent = metrics.begin(TimedEvent.Kind.APPLY);
   }
 
-  /** Called after the state machine returns and before the proposals are completed. */
+  /// Called after the state machine returns and before the proposals are completed.
   void onBatchApplied(
       EntryBatch batch,
       ApplyCursor cursor,
@@ -67,10 +65,8 @@ public final class ApplyMonitor {
     }
   }
 
-  /**
-   * Warns that the state machine was slow to apply a batch. Logs at most once a minute, and
-   * includes the number of warnings suppressed in between.
-   */
+  /// Warns that the state machine was slow to apply a batch. Logs at most once a minute, and
+  /// includes the number of warnings suppressed in between.
   private void warnSlowBatch(EntryBatch batch, long took, long nowNanos) {
     long suppressed = slowWarnings.acquire(nowNanos);
     if (suppressed == LogThrottle.SUPPRESSED) {

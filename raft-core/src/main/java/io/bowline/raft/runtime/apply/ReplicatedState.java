@@ -29,12 +29,10 @@ import java.util.List;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The state that is identical on all replicas at a given index: the user's state machine and the
- * session table. A {@link StateStore} saves and restores both together.
- *
- * <p>Owned by the apply stage, except where noted.
- */
+/// The state that is identical on all replicas at a given index: the user's state machine and the
+/// session table. A [StateStore] saves and restores both together.
+///
+/// Owned by the apply stage, except where noted.
 public final class ReplicatedState {
   private final GuardedEnvironment environment;
   private final Applier applier;
@@ -45,7 +43,7 @@ public final class ReplicatedState {
   private final StateHasher stateHasher;
   private SessionTable sessions;
 
-  /** The replicated time of the last applied entry, minus the local time when it was applied. */
+  /// The replicated time of the last applied entry, minus the local time when it was applied.
   private volatile long timeOffset;
 
   public ReplicatedState(
@@ -71,7 +69,7 @@ public final class ReplicatedState {
         batch, owners, sessions, applier, outcomes, replyHashes, store.records());
   }
 
-  /** Applies the whole batch, and propagates any exception from the state machine. */
+  /// Applies the whole batch, and propagates any exception from the state machine.
   void apply(ApplyCursor cursor) throws Exception {
     try {
       applier.apply(cursor);
@@ -81,7 +79,7 @@ public final class ReplicatedState {
     }
   }
 
-  /** Records that the batch has been fully applied. */
+  /// Records that the batch has been fully applied.
   void onApplied(EntryBatch batch, boolean hasCommands, boolean raisesLevel) {
     setTime(batch.lastTime());
     replyHashes.onBatchApplied();
@@ -93,7 +91,7 @@ public final class ReplicatedState {
     return sessions;
   }
 
-  /** Takes the time and the sessions of a restored or reopened state. */
+  /// Takes the time and the sessions of a restored or reopened state.
   void load(SnapshotMeta meta, SessionTable restored) {
     setTime(meta.replicatedTime());
     stateHasher.skipDayOf(meta.replicatedTime());
@@ -105,17 +103,17 @@ public final class ReplicatedState {
     timeOffset = replicatedTime - environment.nanoTime();
   }
 
-  /** Estimates the current replicated time. Thread-safe. */
+  /// Estimates the current replicated time. Thread-safe.
   public long estimateTime() {
     return timeOffset + environment.nanoTime();
   }
 
-  /** The hashes of the recent replies. Thread-safe. */
+  /// The hashes of the recent replies. Thread-safe.
   public ReplyHashes replyHashes() {
     return replyHashes;
   }
 
-  /** Hashes the whole state, daily and on request. Thread-safe. */
+  /// Hashes the whole state, daily and on request. Thread-safe.
   public StateHasher stateHasher() {
     return stateHasher;
   }
@@ -127,10 +125,8 @@ public final class ReplicatedState {
 
   // ---- starting and stopping
 
-  /**
-   * Selects the initial state: the newest snapshot, or the state machine's own persisted state if
-   * that is more recent. Called once, before anything is applied.
-   */
+  /// Selects the initial state: the newest snapshot, or the state machine's own persisted state if
+  /// that is more recent. Called once, before anything is applied.
   void initialize(Membership bootstrap) {
     SnapshotMeta persistedPrefix = store.persistedPrefix();
     if (persistedPrefix == null) {
@@ -144,13 +140,11 @@ public final class ReplicatedState {
     store.start(bootstrap, persistedPrefix);
   }
 
-  /**
-   * Returns the log prefix known to be committed at startup, from the newest snapshot or the
-   * durable state machine, or null if there is none.
-   *
-   * @throws StorageException if that prefix or the bootstrap membership needs an unsupported level,
-   *     or if the log contradicts the newest snapshot
-   */
+  /// Returns the log prefix known to be committed at startup, from the newest snapshot or the
+  /// durable state machine, or null if there is none.
+  ///
+  /// @throws StorageException if that prefix or the bootstrap membership needs an unsupported
+  ///   level, or if the log contradicts the newest snapshot
   public @Nullable SnapshotMeta committedAtStartup(RaftStorage storage) throws StorageException {
     SnapshotMeta newest = storage.snapshots().newest();
     if (newest != null) {
@@ -171,12 +165,10 @@ public final class ReplicatedState {
     return latest;
   }
 
-  /**
-   * Refuses a storage that did not finish an interrupted snapshot install (durability.md rule D-i).
-   * The core would take entries that the log lacks for committed, and never apply another one. A
-   * log that starts after the snapshot is legal, because a newer snapshot may be corrupt
-   * (durability.md rule P6).
-   */
+  /// Refuses a storage that did not finish an interrupted snapshot install (durability.md rule
+  /// D-i). The core would take entries that the log lacks for committed, and never apply another
+  /// one. A log that starts after the snapshot is legal, because a newer snapshot may be corrupt
+  /// (durability.md rule P6).
   private static void requireLogReaches(EntryId snapshot, LogShape log) throws StorageException {
     TermRuns terms = new TermRuns(log.before());
     log.runs().forEach(run -> terms.append(run.term(), run.last()));
@@ -194,10 +186,8 @@ public final class ReplicatedState {
     }
   }
 
-  /**
-   * Stops a rollout of code that has dropped the stored state's level at its first host. A learner
-   * may start, because it will ask for a snapshot (protocol.md rule 44).
-   */
+  /// Stops a rollout of code that has dropped the stored state's level at its first host. A learner
+  /// may start, because it will ask for a snapshot (protocol.md rule 44).
   private void requireRecentLevel(SnapshotMeta stored, RaftStorage storage)
       throws StorageException {
     GroupSettings settings = stored.membership().membership().settings();
@@ -210,30 +200,30 @@ public final class ReplicatedState {
     }
   }
 
-  /** Whether the replica in this storage votes. A predecessor with its node ID does not count. */
+  /// Whether the replica in this storage votes. A predecessor with its node ID does not count.
   public static boolean isVoter(Membership membership, RaftStorage storage) {
     Identity identity = storage.identity();
     Member self = membership.member(new Peer(identity.node(), identity.incarnation()));
     return self != null && self.role().votes();
   }
 
-  /** The settings of the last applied membership. */
+  /// The settings of the last applied membership.
   GroupSettings settings() {
     return sessions.settings();
   }
 
-  /** Thread-safe. */
+  /// Thread-safe.
   void stop() {
     stateHasher.stop();
     store.stop();
   }
 
-  /** Whether no view of the state is open, and no sync is pending. Thread-safe. */
+  /// Whether no view of the state is open, and no sync is pending. Thread-safe.
   boolean isIdle() {
     return store.isIdle() && stateHasher.isIdle();
   }
 
-  /** Abandons any snapshot write, state hash, sync or scan, and runs the action once all end. */
+  /// Abandons any snapshot write, state hash, sync or scan, and runs the action once all end.
   public void abandonBackgroundWork(Runnable then) {
     store.abandonSnapshot(() -> stateHasher.abandon(() -> store.abandonSyncAndScan(then)));
   }

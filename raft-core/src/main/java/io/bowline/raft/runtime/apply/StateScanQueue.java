@@ -8,31 +8,27 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs a host's automatic scans of isolated views, one at a time, in order of arrival.
- *
- * <p>A database's view is cheap, so it waits for as long as it takes. A group has at most one. The
- * view of a state in memory may be a copy of that state, so only {@link #MAX_WAITING_COPIES} wait.
- * Beyond that, the one with the highest rank is skipped. A comparison needs the hashes of several
- * hosts, and they all keep the lowest ranks of a burst, in whatever order it reaches them.
- *
- * <p>Thread-safe. Runs no action under its lock.
- */
+/// Runs a host's automatic scans of isolated views, one at a time, in order of arrival.
+///
+/// A database's view is cheap, so it waits for as long as it takes. A group has at most one. The
+/// view of a state in memory may be a copy of that state, so only [#MAX_WAITING_COPIES] wait.
+/// Beyond that, the one with the highest rank is skipped. A comparison needs the hashes of several
+/// hosts, and they all keep the lowest ranks of a burst, in whatever order it reaches them.
+///
+/// Thread-safe. Runs no action under its lock.
 public final class StateScanQueue {
   private static final int MAX_WAITING_COPIES = 4;
 
-  /**
-   * An open view.
-   *
-   * @param rank must be equal on all replicas of the group
-   * @param start must not block
-   * @param skip closes the view before it returns, so that no burst can outrun it
-   * @param closed completes once the view is closed, for any reason
-   */
+  /// An open view.
+  ///
+  /// @param rank must be equal on all replicas of the group
+  /// @param start must not block
+  /// @param skip closes the view before it returns, so that no burst can outrun it
+  /// @param closed completes once the view is closed, for any reason
   record Scan(
       boolean mayBeCopy, long rank, Runnable start, Runnable skip, CompletableFuture<?> closed) {}
 
-  /** The first scan is running, and the others wait. */
+  /// The first scan is running, and the others wait.
   private final Deque<Scan> scans = new ArrayDeque<>();
 
   void add(Scan scan) {
@@ -56,7 +52,7 @@ public final class StateScanQueue {
     }
   }
 
-  /** Returns the scan whose turn has come, if any. */
+  /// Returns the scan whose turn has come, if any.
   private synchronized @Nullable Scan remove(Scan ended) {
     boolean wasRunning = ended.equals(scans.peek());
     scans.remove(ended);

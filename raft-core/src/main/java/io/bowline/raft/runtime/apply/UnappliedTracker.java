@@ -9,21 +9,19 @@ import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.snapshot.ReplicaMarks;
 import io.bowline.raft.storage.snapshot.UnappliedMarker;
 
-/**
- * Maintains the {@link UnappliedMarker}, with which {@code disaster plan --stop-before} proves that
- * it drops no acknowledged command (identity.md rule 19).
- *
- * <p>A failure in {@code apply} alone proves nothing, because a new version of the application can
- * throw while it replays an acknowledged command. An entry is new to this replica only if it was
- * appended after the group opened, or if the preceding start left a marker that covers it. The
- * former also needs a term that no earlier start may have led. A leader can apply entries that it
- * never stores (durability.md rule O5), and its next start receives them again.
- *
- * <p>Invariant: a marker with the current boot ID is true. It is durably deleted before the state
- * machine receives an entry that it covers. Failing to write one only loses the proof.
- *
- * <p>Thread-safe.
- */
+/// Maintains the [UnappliedMarker], with which `disaster plan --stop-before` proves that it drops
+/// no acknowledged command (identity.md rule 19).
+///
+/// A failure in `apply` alone proves nothing, because a new version of the application can throw
+/// while it replays an acknowledged command. An entry is new to this replica only if it was
+/// appended after the group opened, or if the preceding start left a marker that covers it. The
+/// former also needs a term that no earlier start may have led. A leader can apply entries that it
+/// never stores (durability.md rule O5), and its next start receives them again.
+///
+/// Invariant: a marker with the current boot ID is true. It is durably deleted before the state
+/// machine receives an entry that it covers. Failing to write one only loses the proof.
+///
+/// Thread-safe.
 final class UnappliedTracker {
   private static final long NONE = Long.MAX_VALUE;
 
@@ -31,15 +29,15 @@ final class UnappliedTracker {
   private final ReplicaMarks marks;
   private final GuardedLogger log;
 
-  /** No earlier start has applied an entry from this index and {@link #firstNewTerm} on. */
+  /// No earlier start has applied an entry from this index and [#firstNewTerm] on.
   private long firstNewIndex = NONE; // guarded by this
 
   private long firstNewTerm; // guarded by this
 
-  /** A lower bound for the terms of the new entries that the state machine has not received. */
+  /// A lower bound for the terms of the new entries that the state machine has not received.
   private volatile long reachedTerm;
 
-  /** Applying this index makes the stored marker false. Written under the lock. */
+  /// Applying this index makes the stored marker false. Written under the lock.
   private volatile long markedIndex = NONE;
 
   UnappliedTracker(RaftStorage storage, GuardedLogger log) {
@@ -48,7 +46,7 @@ final class UnappliedTracker {
     this.log = log;
   }
 
-  /** Takes over the preceding start's marker, if any. Called before anything is applied. */
+  /// Takes over the preceding start's marker, if any. Called before anything is applied.
   synchronized void start() {
     EntryId last = storage.log().last();
     Ballot ballot = storage.ballot();
@@ -70,7 +68,7 @@ final class UnappliedTracker {
     }
   }
 
-  /** Deletes the marker if applying up to {@code last} would make it false. */
+  /// Deletes the marker if applying up to `last` would make it false.
   void beforeApply(EntryId last) throws StorageException {
     reachedTerm = Math.max(reachedTerm, last.term());
     if (last.index() >= markedIndex) {
@@ -81,16 +79,14 @@ final class UnappliedTracker {
     }
   }
 
-  /** Stores a marker for a command that the state machine failed to apply, if it is new. */
+  /// Stores a marker for a command that the state machine failed to apply, if it is new.
   void recordFailed(EntryId command) {
     record(command.index(), command.term(), command.index());
   }
 
-  /**
-   * Stores a marker, if an entry up to {@code lastIndex} is provably unapplied. Blocks on the disk.
-   *
-   * @param fromIndex this start has not passed this index to the state machine, and never will
-   */
+  /// Stores a marker, if an entry up to `lastIndex` is provably unapplied. Blocks on the disk.
+  ///
+  /// @param fromIndex this start has not passed this index to the state machine, and never will
   void recordUncommitted(long fromIndex, long lastIndex) {
     record(fromIndex, reachedTerm, lastIndex);
   }

@@ -1,4 +1,4 @@
-/** The apply stage, which fetches committed entries, applies them and answers requests. */
+/// The apply stage, which fetches committed entries, applies them and answers requests.
 @NullMarked
 package io.bowline.raft.runtime.apply;
 

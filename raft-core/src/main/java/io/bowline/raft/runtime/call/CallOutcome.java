@@ -7,15 +7,13 @@ import io.bowline.raft.runtime.exec.BuiltInCommand;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The end of one attempt, which the leader reports in a built-in command. Logs store it, so its
- * format (docs/design/formats.md) must never change. Applying it twice has no further effect.
- *
- * @param startIndex the entry that started the call. A later call may reuse the key, and must not
- *     receive this outcome
- * @param attempt the number of failures recorded before this attempt, so that each counts once
- * @param result the encoded result, or null if the attempt failed
- */
+/// The end of one attempt, which the leader reports in a built-in command. Logs store it, so its
+/// format (docs/design/formats.md) must never change. Applying it twice has no further effect.
+///
+/// @param startIndex the entry that started the call. A later call may reuse the key, and must not
+///   receive this outcome
+/// @param attempt the number of failures recorded before this attempt, so that each counts once
+/// @param result the encoded result, or null if the attempt failed
 public record CallOutcome(
     String table, String key, long startIndex, int attempt, @Nullable Payload result) {
   public static CallOutcome from(BuiltInCommand command) {

@@ -1,4 +1,4 @@
-/** What a node and a state machine exchange about calls to other systems. */
+/// What a node and a state machine exchange about calls to other systems.
 @NullMarked
 package io.bowline.raft.runtime.call;
 

@@ -16,33 +16,27 @@ import java.util.SequencedSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Decides whether this replica is <em>outvoted</em> (protocol.md rule 45).
- *
- * <ol>
- *   <li>The replica becomes a <em>suspect</em> when a majority of the voters report one hash for a
- *       position at which it has another. A suspect still serves, but its hashes count for nobody.
- *   <li>Its reports say so. A member that is no suspect itself confirms that it has seen one.
- *   <li>The suspect is outvoted once such a majority has confirmed.
- *   <li>It is cleared when a majority has its state, at or after the last disputed index.
- * </ol>
- *
- * <p>The confirmation keeps a majority serving. Without it, replicas whose replies are random could
- * each be outvoted at another position, by reports that are still in flight. With it, consider the
- * outvoted replica that became a suspect last. All others were suspects by then and could not
- * confirm, so the majority that did confirm contains no outvoted replica.
- *
- * <p>Guarded by the lock of its {@link ReplicaComparator}.
- */
+/// Decides whether this replica is *outvoted* (protocol.md rule 45).
+///
+/// 1. The replica becomes a *suspect* when a majority of the voters report one hash for a position
+///    at which it has another. A suspect still serves, but its hashes count for nobody.
+/// 2. Its reports say so. A member that is no suspect itself confirms that it has seen one.
+/// 3. The suspect is outvoted once such a majority has confirmed.
+/// 4. It is cleared when a majority has its state, at or after the last disputed index.
+///
+/// The confirmation keeps a majority serving. Without it, replicas whose replies are random could
+/// each be outvoted at another position, by reports that are still in flight. With it, consider the
+/// outvoted replica that became a suspect last. All others were suspects by then and could not
+/// confirm, so the majority that did confirm contains no outvoted replica.
+///
+/// Guarded by the lock of its [ReplicaComparator].
 final class OutvoteTracker {
   private static final int MAX_DISSENT = 2 * HashReport.MAX_WINDOWS;
 
-  /**
-   * A member's latest report.
-   *
-   * @param dissent its recent hashes that differ from this replica's, oldest first. Empty for a
-   *     suspect
-   */
+  /// A member's latest report.
+  ///
+  /// @param dissent its recent hashes that differ from this replica's, oldest first. Empty for a
+  ///   suspect
   private record Witness(
       long stateId, Standing standing, @Nullable State state, SequencedSet<Hash> dissent) {
     Status status() {
@@ -57,10 +51,10 @@ final class OutvoteTracker {
   private final Peer self;
   private final Map<Peer, Witness> witnesses = new LinkedHashMap<>();
 
-  /** Invariant: it returns to {@code TRUSTED} only together with a new state ID. */
+  /// Invariant: it returns to `TRUSTED` only together with a new state ID.
   private Status status = Status.TRUSTED;
 
-  /** The highest index at which a majority is known to differ, or 0 for a trusted replica. */
+  /// The highest index at which a majority is known to differ, or 0 for a trusted replica.
   private long disputedIndex;
 
   OutvoteTracker(Peer self) {
@@ -75,7 +69,7 @@ final class OutvoteTracker {
     return disputedIndex;
   }
 
-  /** Returns the members whose latest report has this status. */
+  /// Returns the members whose latest report has this status.
   List<Peer> membersWith(Status reported) {
     return witnesses.entrySet().stream()
         .filter(known -> known.getValue().status() == reported)
@@ -83,14 +77,14 @@ final class OutvoteTracker {
         .toList();
   }
 
-  /** Forgets all reports. The replica is outvoted at the index, or trusted if that is 0. */
+  /// Forgets all reports. The replica is outvoted at the index, or trusted if that is 0.
   void reset(long outvotedIndex) {
     witnesses.clear();
     disputedIndex = outvotedIndex;
     status = outvotedIndex == 0 ? Status.TRUSTED : Status.OUTVOTED;
   }
 
-  /** Returns what to tell a member. */
+  /// Returns what to tell a member.
   Standing standingFor(NodeId member) {
     for (Map.Entry<Peer, Witness> known : witnesses.entrySet()) {
       if (status == Status.TRUSTED
@@ -102,7 +96,7 @@ final class OutvoteTracker {
     return new Standing(status, 0);
   }
 
-  /** Counts a member's report, of which the hashes in {@code dissent} contradict this replica. */
+  /// Counts a member's report, of which the hashes in `dissent` contradict this replica.
   void onReport(
       Peer from, HashReport report, List<Hash> dissent, Membership members, long ownStateId) {
     witnesses.keySet().removeIf(peer -> members.member(peer) == null);
@@ -129,10 +123,8 @@ final class OutvoteTracker {
     }
   }
 
-  /**
-   * Returns whether this hash of its state clears the replica. Other outvoted replicas do not
-   * count, or those that were promoted together could overturn the verdict.
-   */
+  /// Returns whether this hash of its state clears the replica. Other outvoted replicas do not
+  /// count, or those that were promoted together could overturn the verdict.
   boolean isClearedBy(State own, Membership members) {
     return status != Status.TRUSTED
         && own.index() >= disputedIndex
@@ -140,7 +132,7 @@ final class OutvoteTracker {
             members, true, other -> other.status() != Status.OUTVOTED && own.equals(other.state()));
   }
 
-  /** A joint membership needs a majority of both its old and its new voters. */
+  /// A joint membership needs a majority of both its old and its new voters.
   private boolean isMajority(Membership members, boolean countsSelf, Predicate<Witness> counts) {
     int incoming = 0;
     int outgoing = 0;

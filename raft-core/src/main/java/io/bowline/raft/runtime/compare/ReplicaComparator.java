@@ -30,44 +30,38 @@ import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Compares this replica's hashes with those of the other members, and reports differences. If the
- * {@link OutvoteTracker} finds that a majority differs, it stops this replica from serving, and
- * stores that.
- *
- * <ol>
- *   <li>A new reply starts a timer, unless it is running. An idle group has no timer, unless this
- *       replica is a suspect or outvoted.
- *   <li>When the timer fires, the replica sends its recent {@link ReplyHashes} to every other
- *       member. The report is a host message, so it wakes no quiescent group.
- *   <li>The receiver compares the windows that it has too, and ignores all others. If it lags, its
- *       own report will cover the same windows later.
- *   <li>A replica that finds a new difference sends all its hashes at once, so that the other
- *       members can tell whom they agree with.
- *   <li>A trusted replica answers each report of one that is not, with its confirmation and its
- *       state's hash.
- * </ol>
- *
- * <p>A difference is remembered until either replica restarts, restores a snapshot or leaves the
- * group. Later equal replies prove nothing about the part of the state that differed.
- *
- * <p>Members that support different application levels may encode equal replies differently. Their
- * different replies are therefore reported separately, without the gauge and the event of a
- * divergence, whose runbook removes replicas. Different states are always a divergence.
- *
- * <p>Thread-safe. No lock that a transport thread takes is held while user code runs.
- */
+/// Compares this replica's hashes with those of the other members, and reports differences. If the
+/// [OutvoteTracker] finds that a majority differs, it stops this replica from serving, and stores
+/// that.
+///
+/// 1. A new reply starts a timer, unless it is running. An idle group has no timer, unless this
+///    replica is a suspect or outvoted.
+/// 2. When the timer fires, the replica sends its recent [ReplyHashes] to every other member. The
+///    report is a host message, so it wakes no quiescent group.
+/// 3. The receiver compares the windows that it has too, and ignores all others. If it lags, its
+///    own report will cover the same windows later.
+/// 4. A replica that finds a new difference sends all its hashes at once, so that the other members
+///    can tell whom they agree with.
+/// 5. A trusted replica answers each report of one that is not, with its confirmation and its
+///    state's hash.
+///
+/// A difference is remembered until either replica restarts, restores a snapshot or leaves the
+/// group. Later equal replies prove nothing about the part of the state that differed.
+///
+/// Members that support different application levels may encode equal replies differently. Their
+/// different replies are therefore reported separately, without the gauge and the event of a
+/// divergence, whose runbook removes replicas. Different states are always a divergence.
+///
+/// Thread-safe. No lock that a transport thread takes is held while user code runs.
 public final class ReplicaComparator implements ReplyHashes.Listener {
-  /** The delay starts here and doubles, because most divergence starts with a deployment. */
+  /// The delay starts here and doubles, because most divergence starts with a deployment.
   private static final long FIRST_DELAY_NANOS = 1_000_000_000L;
 
-  /**
-   * A difference from the state that a peer's report identified by {@code stateId}.
-   *
-   * @param isDivergence false if only the replies of two application levels differ
-   * @param repliesIndex the last index of the replies that show a divergence, or 0 for other
-   *     evidence
-   */
+  /// A difference from the state that a peer's report identified by `stateId`.
+  ///
+  /// @param isDivergence false if only the replies of two application levels differ
+  /// @param repliesIndex the last index of the replies that show a divergence, or 0 for other
+  ///   evidence
   private record Difference(
       Peer peer, long stateId, String evidence, boolean isDivergence, long repliesIndex) {}
 
@@ -81,35 +75,33 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
   private final NodeMetrics metrics;
   private final EventFeed events;
 
-  /** Told whether the replica is outvoted, at each change. Runs under the lock. */
+  /// Told whether the replica is outvoted, at each change. Runs under the lock.
   private final Consumer<Boolean> onOutvoted;
 
-  /** Told what is known of the other members, at each change. Runs under the lock. */
+  /// Told what is known of the other members, at each change. Runs under the lock.
   private final Consumer<PeersCompared> onPeersCompared;
 
-  /** The disputed index when this replica was outvoted, or 0. Written under the lock. */
+  /// The disputed index when this replica was outvoted, or 0. Written under the lock.
   private volatile long outvotedIndex;
 
-  /** The {@link #outvotedIndex} that is durable, or -1 if unknown. Written under its lock. */
+  /// The [#outvotedIndex] that is durable, or -1 if unknown. Written under its lock.
   private volatile long storedIndex;
 
   private final Lock storeLock = new ReentrantLock();
 
-  /** Null while comparisons are disabled, and after the node has stopped. */
+  /// Null while comparisons are disabled, and after the node has stopped.
   private volatile @Nullable BiConsumer<NodeId, HashReport> sender;
 
-  /** Cancels the timer. Null unless a report is due. Written under the lock. */
+  /// Cancels the timer. Null unless a report is due. Written under the lock.
   private volatile @Nullable Runnable timer;
 
-  /**
-   * The last index of the replies that have differed, or 0 once the states have been compared at or
-   * after it. Written under the lock.
-   */
+  /// The last index of the replies that have differed, or 0 once the states have been compared at
+  /// or after it. Written under the lock.
   private volatile long disputedRepliesIndex;
 
   private Runnable onOutvotedReport = () -> {};
 
-  /** Replaced as a whole, under the lock. */
+  /// Replaced as a whole, under the lock.
   private volatile Map<NodeId, Difference> differences = Map.of();
 
   // Guarded by this.
@@ -121,13 +113,13 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
   private long delayNanos;
   private PeersCompared publishedPeers = new PeersCompared(List.of(), List.of());
 
-  /** The first index of the window that was unfinished in the last report. */
+  /// The first index of the window that was unfinished in the last report.
   private long unsentIndex;
 
-  /** The index of the state that last cleared this replica. Earlier replies no longer count. */
+  /// The index of the state that last cleared this replica. Earlier replies no longer count.
   private long clearedIndex;
 
-  /** Keeps the gauge's updates in order. */
+  /// Keeps the gauge's updates in order.
   private final Object gaugeLock = new Object();
 
   public ReplicaComparator(
@@ -158,7 +150,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     this.stateId = random.nextLong();
   }
 
-  /** Enables comparisons. Called at most once, before the node starts. */
+  /// Enables comparisons. Called at most once, before the node starts.
   public synchronized void enable(long interval, BiConsumer<NodeId, HashReport> send) {
     intervalNanos = interval;
     delayNanos = Math.min(interval, FIRST_DELAY_NANOS);
@@ -166,17 +158,17 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     hashes.enable(this);
   }
 
-  /** Sets what runs after each report of an outvoted member, while the replies are disputed. */
+  /// Sets what runs after each report of an outvoted member, while the replies are disputed.
   public synchronized void onOutvotedReport(Runnable action) {
     onOutvotedReport = action;
   }
 
-  /** Whether replies have differed, and nothing shows yet whether the states do too. */
+  /// Whether replies have differed, and nothing shows yet whether the states do too.
   public boolean areRepliesDisputed() {
     return disputedRepliesIndex > 0 && !differences.isEmpty();
   }
 
-  /** Takes over an earlier start's verdict, even if comparisons are disabled now. */
+  /// Takes over an earlier start's verdict, even if comparisons are disabled now.
   public void start(FoundingId group) {
     long stored = marks.outvotedIndex(group);
     synchronized (this) {
@@ -190,12 +182,12 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     return outvotedIndex > 0;
   }
 
-  /** Describes, for each member that is known to differ from this replica, what differed. */
+  /// Describes, for each member that is known to differ from this replica, what differed.
   public Map<NodeId, String> differences() {
     return describe(true);
   }
 
-  /** Describes the replies that differed from those of members with another application level. */
+  /// Describes the replies that differed from those of members with another application level.
   public Map<NodeId, String> versionDifferences() {
     return describe(false);
   }
@@ -231,14 +223,14 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     }
   }
 
-  /** Sends a hash of the whole state, which the other members are computing too. */
+  /// Sends a hash of the whole state, which the other members are computing too.
   public synchronized void onStateHashed(HashReport.State hashed) {
     state = hashed;
     clearIfStateIsShared();
     inBackground(this::sendReport);
   }
 
-  /** Tells a new leader at once if this replica is outvoted, because a restart forgets that. */
+  /// Tells a new leader at once if this replica is outvoted, because a restart forgets that.
   public void onLeaderKnown() {
     if (isOutvoted()) {
       inBackground(this::sendReport);
@@ -307,7 +299,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
 
   // ---- receiving
 
-  /** Compares a report with this replica's hashes. Does not block. */
+  /// Compares a report with this replica's hashes. Does not block.
   public synchronized void onReport(NodeId from, HashReport report) {
     Peer peer = new Peer(from, report.sender());
     if (sender == null
@@ -366,7 +358,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     setDifferences(next);
   }
 
-  /** Returns the report's hashes for which this replica has another, with the state's first. */
+  /// Returns the report's hashes for which this replica has another, with the state's first.
   private List<Hash> findDiffering(HashReport report) {
     List<Hash> differing = new ArrayList<>(0);
     HashReport.State own = state;
@@ -445,7 +437,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     }
   }
 
-  /** Does not wait for a store in progress, whose disk may be stalled. The timer retries. */
+  /// Does not wait for a store in progress, whose disk may be stalled. The timer retries.
   private void storeVerdict(FoundingId group) {
     if (storedIndex == outvotedIndex || !storeLock.tryLock()) {
       return;
@@ -499,7 +491,7 @@ public final class ReplicaComparator implements ReplyHashes.Listener {
     }
   }
 
-  /** Stops sending and comparing. */
+  /// Stops sending and comparing.
   public synchronized void stop() {
     sender = null;
     Runnable cancel = timer;

@@ -6,42 +6,39 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Hashes a replica's recent replies in windows of about two seconds of replicated time.
- *
- * <p>Every reply to a session command is hashed, because the session table encodes it anyway. Other
- * replies would have to be encoded only for this purpose, so they are sampled.
- *
- * <p>Invariant: the log alone decides which commands between a window's first and last index are
- * hashed. Two windows with the same indexes are therefore comparable, wherever batches ended and
- * whenever the replicas started. A replica that cannot follow the rule for one command ends its
- * window there (see {@link #skip}). The unfinished window is comparable too, once the group is
- * idle.
- *
- * <p>Releases compare these hashes with each other. Changing the sampling or the hash function
- * requires a new kind of host message.
- *
- * <p>Owned by the apply stage, except for {@link #windows}.
- */
+/// Hashes a replica's recent replies in windows of about two seconds of replicated time.
+///
+/// Every reply to a session command is hashed, because the session table encodes it anyway. Other
+/// replies would have to be encoded only for this purpose, so they are sampled.
+///
+/// Invariant: the log alone decides which commands between a window's first and last index are
+/// hashed. Two windows with the same indexes are therefore comparable, wherever batches ended and
+/// whenever the replicas started. A replica that cannot follow the rule for one command ends its
+/// window there (see [#skip]). The unfinished window is comparable too, once the group is idle.
+///
+/// Releases compare these hashes with each other. Changing the sampling or the hash function
+/// requires a new kind of host message.
+///
+/// Owned by the apply stage, except for [#windows].
 public final class ReplyHashes {
-  /** A window covers 2^31 ns of replicated time. */
+  /// A window covers 2^31 ns of replicated time.
   private static final int WINDOW_SHIFT = 31;
 
-  /** Of the commands without a session, the first one in every 2^27 ns (134 ms) is hashed. */
+  /// Of the commands without a session, the first one in every 2^27 ns (134 ms) is hashed.
   private static final int SAMPLE_SHIFT = 27;
 
   private static final long NO_PERIOD = Long.MIN_VALUE;
   private static final long UNKNOWN_PERIOD = Long.MAX_VALUE;
   private static final int FIELDS = 3;
 
-  /** Called on the apply stage. */
+  /// Called on the apply stage.
   interface Listener {
     void onBatchApplied(boolean hasNewReplies);
 
     void onRestored();
   }
 
-  /** Null while comparisons are disabled. */
+  /// Null while comparisons are disabled.
   private volatile @Nullable Listener listener;
 
   // The unfinished window, which is empty if firstIndex is 0.
@@ -51,17 +48,17 @@ public final class ReplyHashes {
   private long windowPeriod;
   private boolean hasNewReplies;
 
-  /** The sampling period of the last command without a session. */
+  /// The sampling period of the last command without a session.
   private long samplePeriod = NO_PERIOD;
 
-  /** The first index, last index and hash of each published window, oldest first. */
+  /// The first index, last index and hash of each published window, oldest first.
   private long[] published = new long[0]; // guarded by this
 
   void enable(Listener observer) {
     listener = observer;
   }
 
-  /** Returns whether to hash the reply to this command, which has no session. */
+  /// Returns whether to hash the reply to this command, which has no session.
   public boolean isSampled(long timeNanos) {
     long previous = samplePeriod;
     samplePeriod = timeNanos >> SAMPLE_SHIFT;
@@ -74,7 +71,7 @@ public final class ReplyHashes {
     return true;
   }
 
-  /** Adds the hash of a command's reply. */
+  /// Adds the hash of a command's reply.
   public void add(long index, long timeNanos, long replyHash) {
     long period = timeNanos >> WINDOW_SHIFT;
     if (firstIndex == 0 || period != windowPeriod) {
@@ -89,13 +86,13 @@ public final class ReplyHashes {
     hasNewReplies = true;
   }
 
-  /** Ends the window, because this replica lacks a hash that others may have. */
+  /// Ends the window, because this replica lacks a hash that others may have.
   public void skip() {
     publishWindow();
     firstIndex = 0;
   }
 
-  /** Publishes the replies of a batch. */
+  /// Publishes the replies of a batch.
   public void onBatchApplied() {
     boolean changed = hasNewReplies;
     hasNewReplies = false;
@@ -108,7 +105,7 @@ public final class ReplyHashes {
     }
   }
 
-  /** Forgets all replies, because the state no longer results from them. */
+  /// Forgets all replies, because the state no longer results from them.
   public void onRestored() {
     firstIndex = 0;
     samplePeriod = UNKNOWN_PERIOD;
@@ -136,7 +133,7 @@ public final class ReplyHashes {
     published[at + 2] = hash;
   }
 
-  /** Returns the retained windows, oldest first. The last one may still grow. Thread-safe. */
+  /// Returns the retained windows, oldest first. The last one may still grow. Thread-safe.
   synchronized List<Window> windows() {
     List<Window> all = new ArrayList<>();
     for (int at = 0; at < published.length; at += FIELDS) {

@@ -1,4 +1,4 @@
-/** Detects diverged replicas by comparing hashes of their replies and states. */
+/// Detects diverged replicas by comparing hashes of their replies and states.
 @NullMarked
 package io.bowline.raft.runtime.compare;
 

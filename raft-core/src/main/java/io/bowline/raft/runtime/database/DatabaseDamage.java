@@ -19,22 +19,18 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Classifies the storage errors of a durable state machine, and records the damage that they reveal
- * in the {@link DatabaseCondition} (durability.md rule P8). A storage error is a {@link
- * StorageException} anywhere in the cause chain. It is a fault of this replica, never of the
- * command or the query.
- *
- * <ul>
- *   <li>After a failed read, the database is <em>damaged</em>. The replica keeps applying, avoids
- *       leading, and asks for a snapshot if it may heal.
- *   <li>After corruption or a bad sector has failed a batch or a sync, the database is also
- *       <em>unusable</em>. The replica stops applying until it has healed, and halts if it may not.
- * </ul>
- *
- * <p>A restore ends both states, and a successful retry makes an unusable database merely damaged.
- * Neither is stored, because a restarted node finds the same errors again. Thread-safe.
- */
+/// Classifies the storage errors of a durable state machine, and records the damage that they
+/// reveal in the [DatabaseCondition] (durability.md rule P8). A storage error is a
+/// [StorageException] anywhere in the cause chain. It is a fault of this replica, never of the
+/// command or the query.
+///
+/// - After a failed read, the database is *damaged*. The replica keeps applying, avoids leading,
+///   and asks for a snapshot if it may heal.
+/// - After corruption or a bad sector has failed a batch or a sync, the database is also
+///   *unusable*. The replica stops applying until it has healed, and halts if it may not.
+///
+/// A restore ends both states, and a successful retry makes an unusable database merely damaged.
+/// Neither is stored, because a restarted node finds the same errors again. Thread-safe.
 final class DatabaseDamage {
   static final String RUNBOOK = "docs/operations/damaged-database.md";
 
@@ -45,10 +41,10 @@ final class DatabaseDamage {
   private final DamageListener listener;
   private final DatabaseCondition condition;
 
-  /** Whether the device has failed a read of the current database. Set by any thread. */
+  /// Whether the device has failed a read of the current database. Set by any thread.
   private volatile boolean hasBadSector;
 
-  /** Whether a checksum of the current database has failed. Set by any thread. */
+  /// Whether a checksum of the current database has failed. Set by any thread.
   private volatile boolean isCorrupt;
 
   DatabaseDamage(
@@ -65,27 +61,25 @@ final class DatabaseDamage {
     this.condition = new DatabaseCondition(environment::reportBug);
   }
 
-  /** Returns the storage error behind an exception of the state machine, or null. */
+  /// Returns the storage error behind an exception of the state machine, or null.
   static @Nullable StorageException storageError(Throwable thrown) {
     return CauseChain.find(thrown, StorageException.class);
   }
 
-  /** Like {@link #storageError}, but only for a shortage of space or file descriptors. */
+  /// Like [#storageError], but only for a shortage of space or file descriptors.
   static @Nullable StorageException shortage(Throwable thrown) {
     StorageException error = storageError(thrown);
     return error != null && error.retryable() ? error : null;
   }
 
-  /**
-   * Returns the shortage that failed a sync without losing writes, or null. Only {@link
-   * StorageException#full} has no cause. An I/O error could be a failed fsync.
-   */
+  /// Returns the shortage that failed a sync without losing writes, or null. Only
+  /// [StorageException#full] has no cause. An I/O error could be a failed fsync.
   static @Nullable StorageException syncShortage(Throwable thrown) {
     StorageException error = shortage(thrown);
     return error != null && error.getCause() == null ? error : null;
   }
 
-  /** Returns the end of a halt reason if the exception is a storage error, and otherwise "". */
+  /// Returns the end of a halt reason if the exception is a storage error, and otherwise "".
   static String remedy(Throwable thrown) {
     StorageException error = storageError(thrown);
     if (error == null) {
@@ -96,23 +90,21 @@ final class DatabaseDamage {
         : ". Check the database's disk and restart; see docs/operations/health.md#failed-write";
   }
 
-  /** Whether stored bytes are corrupt or unreadable, which a new database would repair. */
+  /// Whether stored bytes are corrupt or unreadable, which a new database would repair.
   static boolean isDataLoss(Throwable thrown) {
     StorageException error = storageError(thrown);
     return error != null && (error.isUnreadable() || CorruptFileException.caused(error));
   }
 
-  /** Names the damage that a storage error reveals. */
+  /// Names the damage that a storage error reveals.
   static String describe(Throwable error) {
     return CorruptFileException.caused(error) ? "corrupt" : "unreadable";
   }
 
-  /**
-   * Handles an exception from a call that only reads the state. A shortage of space or descriptors
-   * passes, so it is no damage.
-   *
-   * @return whether it was a storage error
-   */
+  /// Handles an exception from a call that only reads the state. A shortage of space or descriptors
+  /// passes, so it is no damage.
+  ///
+  /// @return whether it was a storage error
   boolean onReadFailed(Throwable thrown) {
     StorageException error = storageError(thrown);
     if (error != null && !error.retryable()) {
@@ -122,25 +114,21 @@ final class DatabaseDamage {
     return error != null;
   }
 
-  /**
-   * Handles an exception from a call that may have changed the state. Errors other than lost data
-   * would recur in a new database on the same disk.
-   *
-   * @return whether the replica will heal; if not, the caller must halt the node
-   */
+  /// Handles an exception from a call that may have changed the state. Errors other than lost data
+  /// would recur in a new database on the same disk.
+  ///
+  /// @return whether the replica will heal; if not, the caller must halt the node
   boolean tryHeal(Throwable thrown) {
     return mayHeal() && markUnusable(thrown);
   }
 
-  /**
-   * Like {@link #tryHeal}, for the records that a node loads before it knows its voters. The node
-   * then proceeds as if its database had been lost.
-   */
+  /// Like [#tryHeal], for the records that a node loads before it knows its voters. The node then
+  /// proceeds as if its database had been lost.
   boolean tryHealAtStartup(Throwable thrown) {
     return rebuildsFromPeers && markUnusable(thrown);
   }
 
-  /** Marks the database as unusable if the exception reports lost data, and returns whether. */
+  /// Marks the database as unusable if the exception reports lost data, and returns whether.
   boolean markUnusable(Throwable thrown) {
     boolean isLost = isDataLoss(thrown);
     if (isLost) {
@@ -152,7 +140,7 @@ final class DatabaseDamage {
     return isLost;
   }
 
-  /** Asks the apply stage to reopen the database if that cures the error, and returns whether. */
+  /// Asks the apply stage to reopen the database if that cures the error, and returns whether.
   boolean tryReopen(Throwable thrown) {
     StorageException error = storageError(thrown);
     boolean reopens = error != null && needsReopening.test(error);
@@ -163,16 +151,15 @@ final class DatabaseDamage {
     return reopens;
   }
 
-  /** Starts or stops asking for a snapshot, because the number of voters may have changed. */
+  /// Starts or stops asking for a snapshot, because the number of voters may have changed.
   synchronized void reconsiderHealing() {
     if (isDamaged() && !isUnusable()) {
       update(readFailure());
     }
   }
 
-  /**
-   * Whether the data may be intact, because the device has failed reads but no checksum has failed.
-   */
+  /// Whether the data may be intact, because the device has failed reads but no checksum has
+  /// failed.
   boolean mayBeIntact() {
     return hasBadSector && !isCorrupt;
   }
@@ -181,7 +168,7 @@ final class DatabaseDamage {
     update(Event.RETRIED);
   }
 
-  /** Records that a snapshot has replaced the damaged database. */
+  /// Records that a snapshot has replaced the damaged database.
   void onRecreated() {
     isCorrupt = false;
     hasBadSector = false;

@@ -12,18 +12,16 @@ import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.util.List;
 import java.util.OptionalLong;
 
-/**
- * Counts how often the database was lost or healed since the replica started. Both repairs are
- * automatic, and would otherwise hide a missing mount or a failing disk until every copy is gone.
- *
- * <p>Nothing is stored. A database counts as lost only if it lacks writes that it must have synced,
- * or if the log was lost with it. A new member, a restored backup and the replay after a crash do
- * not count.
- *
- * <p>Owned by the apply stage, except where noted.
- */
+/// Counts how often the database was lost or healed since the replica started. Both repairs are
+/// automatic, and would otherwise hide a missing mount or a failing disk until every copy is gone.
+///
+/// Nothing is stored. A database counts as lost only if it lacks writes that it must have synced,
+/// or if the log was lost with it. A new member, a restored backup and the replay after a crash do
+/// not count.
+///
+/// Owned by the apply stage, except where noted.
 final class DatabaseLossTracker {
-  /** Far longer than a command waits for its periodic sync, even among many groups. */
+  /// Far longer than a command waits for its periodic sync, even among many groups.
   private static final long MAX_UNSYNCED_NANOS = 3_600_000_000_000L;
 
   private final GuardedEnvironment environment;
@@ -31,12 +29,12 @@ final class DatabaseLossTracker {
   private final NodeMetrics metrics;
   private volatile StateStore.Losses losses = StateStore.Losses.NONE;
 
-  /** The log's end at startup, if the database was empty and no snapshot existed; otherwise 0. */
+  /// The log's end at startup, if the database was empty and no snapshot existed; otherwise 0.
   private long replayEnd;
 
   private OptionalLong firstCommandTime = OptionalLong.empty();
 
-  /** Whether the replica started with an empty log, and has counted no loss. Guarded by this. */
+  /// Whether the replica started with an empty log, and has counted no loss. Guarded by this.
   private boolean isNewReplica;
 
   private boolean mayBeTemporary;
@@ -53,7 +51,7 @@ final class DatabaseLossTracker {
     metrics.setDatabaseLosses(0, 0);
   }
 
-  /** Checks the index at which a database that can sync was found at startup. */
+  /// Checks the index at which a database that can sync was found at startup.
   void checkPosition(long index) {
     SnapshotFiles files = storage.snapshots();
     List<EntryId> kept = files.kept();
@@ -73,14 +71,12 @@ final class DatabaseLossTracker {
     mayBeTemporary |= index == 0 && storage.identity().startCounter() > 2;
   }
 
-  /**
-   * Whether no compaction may rely on the database, because of its mount or because it was lost.
-   */
+  /// Whether no compaction may rely on the database, because of its mount or because it was lost.
   boolean mayBeTemporary() {
     return mayBeTemporary;
   }
 
-  /** Without a snapshot, only the age of the replayed commands shows that they had been synced. */
+  /// Without a snapshot, only the age of the replayed commands shows that they had been synced.
   void onApplied(EntryBatch batch) {
     if (batch.firstIndex() > replayEnd) {
       return;
@@ -110,7 +106,7 @@ final class DatabaseLossTracker {
     count();
   }
 
-  /** Ignores a restarted replica, which may be replaying its own replacement. Thread-safe. */
+  /// Ignores a restarted replica, which may be replaying its own replacement. Thread-safe.
   synchronized void onReplacingLostVoter() {
     if (isNewReplica) {
       count();
@@ -124,7 +120,7 @@ final class DatabaseLossTracker {
     metrics.setDatabaseLosses(next.count(), environment.currentTimeMillis() / 1_000);
   }
 
-  /** Thread-safe. */
+  /// Thread-safe.
   StateStore.Losses losses() {
     return losses;
   }

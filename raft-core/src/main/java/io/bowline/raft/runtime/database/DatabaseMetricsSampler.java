@@ -8,11 +8,9 @@ import io.bowline.raft.runtime.observe.NodeMetrics;
 import io.bowline.raft.runtime.state.Applier;
 import java.util.Map;
 
-/**
- * Publishes the metrics of a durable state machine, and reports its write stalls and table problems
- * as failing work. It samples on the background executor, because a stall blocks the apply stage.
- * Thread-safe.
- */
+/// Publishes the metrics of a durable state machine, and reports its write stalls and table
+/// problems as failing work. It samples on the background executor, because a stall blocks the
+/// apply stage. Thread-safe.
 final class DatabaseMetricsSampler {
   private static final long INTERVAL_NANOS = 5_000_000_000L;
 
@@ -22,7 +20,7 @@ final class DatabaseMetricsSampler {
   private final NodeMetrics metrics;
   private final WakeupTimer timer;
 
-  /** Keeps an older answer from overwriting a newer one, without making {@link #stop} wait. */
+  /// Keeps an older answer from overwriting a newer one, without making [#stop] wait.
   private final Object tableProblemLock = new Object();
 
   private boolean stopped;
@@ -43,7 +41,7 @@ final class DatabaseMetricsSampler {
             () -> environment.retryingExecutor(Stage.BACKGROUND).execute(this::sample));
   }
 
-  /** Samples now, and then periodically unless the state machine has no metrics. */
+  /// Samples now, and then periodically unless the state machine has no metrics.
   void sample() {
     timer.resetIfDue();
     Map<String, Long> values;

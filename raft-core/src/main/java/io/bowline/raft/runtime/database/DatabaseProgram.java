@@ -17,35 +17,30 @@ import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads stopped databases for {@code bowline disaster}, in a process that has the service's own
- * libraries. The two sides may be of different releases, so the protocol must stay as it is.
- *
- * <p>A line of the output that begins with {@code bowline-database-1} is a result. Any other line
- * is for the operator. The commands are:
- *
- * <ul>
- *   <li>{@code describe DATABASE...} reads every row, and prints one result for each database:
- *       {@code empty}, {@code unusable REASON}, or {@code whole INDEX@TERM BOOTSTRAP_ID BYTES
- *       MEMBERSHIP}. The word is {@code unproven} instead of {@code whole} if an interrupted
- *       restore could have left such records.
- *   <li>{@code back-up DATABASE FILE [FEATURE_LEVEL APPLICATION_LEVEL]} prints {@code written}.
- * </ul>
- */
+/// Reads stopped databases for `bowline disaster`, in a process that has the service's own
+/// libraries. The two sides may be of different releases, so the protocol must stay as it is.
+///
+/// A line of the output that begins with `bowline-database-1` is a result. Any other line is for
+/// the operator. The commands are:
+///
+/// - `describe DATABASE...` reads every row, and prints one result for each database: `empty`,
+///   `unusable REASON`, or `whole INDEX@TERM BOOTSTRAP_ID BYTES MEMBERSHIP`. The word is `unproven`
+///   instead of `whole` if an interrupted restore could have left such records.
+/// - `back-up DATABASE FILE [FEATURE_LEVEL APPLICATION_LEVEL]` prints `written`.
 public final class DatabaseProgram {
   private static final String RESULT = "bowline-database-1 ";
   private static final int PROGRESS_SHIFT = 28; // reports every 256 MiB
 
-  /** Opens one kind of database. */
+  /// Opens one kind of database.
   public interface Opener {
-    /** Passes the database to the reader, and changes none of its files. */
+    /// Passes the database to the reader, and changes none of its files.
     void read(Path database, Reader reader) throws Exception;
 
-    /** Returns whether snapshots omit the library's records, which then prove a whole state. */
+    /// Returns whether snapshots omit the library's records, which then prove a whole state.
     boolean omitsRecords();
   }
 
-  /** Receives an open database. It may take one snapshot. */
+  /// Receives an open database. It may take one snapshot.
   public interface Reader {
     void read(List<StateRecord> records, Callable<Applier.Captured> snapshot) throws Exception;
   }
@@ -53,7 +48,7 @@ public final class DatabaseProgram {
   private final Opener opener;
   private final PrintWriter out;
 
-  /** The bytes of the current database that have been processed. */
+  /// The bytes of the current database that have been processed.
   private long bytes;
 
   private DatabaseProgram(Opener opener, PrintWriter out) {
@@ -61,7 +56,7 @@ public final class DatabaseProgram {
     this.out = out;
   }
 
-  /** Returns the exit code: 0 done, 1 failed, 2 wrong usage. */
+  /// Returns the exit code: 0 done, 1 failed, 2 wrong usage.
   public static int run(Opener opener, PrintWriter out, String... args) {
     DatabaseProgram program = new DatabaseProgram(opener, out);
     try {

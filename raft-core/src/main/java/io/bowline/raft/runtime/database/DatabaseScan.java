@@ -11,32 +11,28 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One pass of the scrubber over a database, which makes the database verify its own checksums.
- *
- * <ol>
- *   <li>The apply stage reads Bowline's records, and obtains the scrubbing view.
- *   <li>The {@code STATE} executor writes that view to nowhere, at the scrubber's rate.
- * </ol>
- *
- * <p>A storage error goes to {@link DatabaseDamage}. The view may hold resources of the database,
- * so a restore or a close first calls {@link #abandon}. Thread-safe.
- */
+/// One pass of the scrubber over a database, which makes the database verify its own checksums.
+///
+/// 1. The apply stage reads Bowline's records, and obtains the scrubbing view.
+/// 2. The `STATE` executor writes that view to nowhere, at the scrubber's rate.
+///
+/// A storage error goes to [DatabaseDamage]. The view may hold resources of the database, so a
+/// restore or a close first calls [#abandon]. Thread-safe.
 public final class DatabaseScan {
-  /** The scan pauses after this many bytes, and notices there that it was abandoned. */
+  /// The scan pauses after this many bytes, and notices there that it was abandoned.
   private static final int STEP_BYTES = 16 << 10;
 
   private final GuardedEnvironment environment;
   private final DatabaseDamage damage;
   private final SnapshotThrottle throttle;
 
-  /** The reading of the open view, until a thread takes it. */
+  /// The reading of the open view, until a thread takes it.
   private final AtomicReference<@Nullable Runnable> queuedTask = new AtomicReference<>();
 
-  /** Completes when the scan has ended, and its view is closed. */
+  /// Completes when the scan has ended, and its view is closed.
   private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
 
-  /** Whether the scan has begun or was abandoned before. Written under the lock. */
+  /// Whether the scan has begun or was abandoned before. Written under the lock.
   private volatile boolean claimed;
 
   private volatile long bytesRead;
@@ -55,7 +51,7 @@ public final class DatabaseScan {
     return bytesRead;
   }
 
-  /** Whether the scan waits for the apply stage to call {@link #begin}. */
+  /// Whether the scan waits for the apply stage to call [#begin].
   boolean isWaiting() {
     return !claimed;
   }
@@ -70,7 +66,7 @@ public final class DatabaseScan {
     return wasWaiting;
   }
 
-  /** Starts the scan if it is waiting. Called by the apply stage, between batches. */
+  /// Starts the scan if it is waiting. Called by the apply stage, between batches.
   void begin(Applier applier, Applier.Durable database) {
     if (claimed || !tryClaim()) {
       return;
@@ -115,7 +111,7 @@ public final class DatabaseScan {
     }
   }
 
-  /** Ends the scan early, and runs the action once its view is closed. */
+  /// Ends the scan early, and runs the action once its view is closed.
   public void abandon(Runnable then) {
     throttle.stop();
     if (tryClaim()) {
@@ -127,7 +123,7 @@ public final class DatabaseScan {
     var _ = ended.thenRun(then);
   }
 
-  /** Discards the bytes, and pauses to keep the rate. */
+  /// Discards the bytes, and pauses to keep the rate.
   private final class PacedSink extends OutputStream {
     private long unpaced;
 

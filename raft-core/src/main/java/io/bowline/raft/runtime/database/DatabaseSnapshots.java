@@ -22,11 +22,9 @@ import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Fits snapshots around a database. It syncs the database before each one, deletes full copies when
- * they expire or space is short, and postpones snapshots during a healing (durability.md rules F8
- * and F10). {@link SnapshotDatabase} gives each method's thread.
- */
+/// Fits snapshots around a database. It syncs the database before each one, deletes full copies
+/// when they expire or space is short, and postpones snapshots during a healing (durability.md
+/// rules F8 and F10). [SnapshotDatabase] gives each method's thread.
 final class DatabaseSnapshots implements SnapshotDatabase {
   private final GuardedEnvironment environment;
   private final SnapshotFiles files;
@@ -130,17 +128,15 @@ final class DatabaseSnapshots implements SnapshotDatabase {
     }
   }
 
-  /** The free space ends first, and also for an idle group. But it may not show a quota. */
+  /// The free space ends first, and also for an idle group. But it may not show a quota.
   private boolean isShortOfSpace() {
     return files.freeBytes() <= files.bytesToReceive() || isAnyDiskFull.getAsBoolean();
   }
 
-  /**
-   * Deletes the full snapshots that nobody reads, and the log that was kept for them. This writes
-   * nothing, but needs a metadata snapshot that the log reaches and the synced database covers.
-   *
-   * @return false if the copies are still needed
-   */
+  /// Deletes the full snapshots that nobody reads, and the log that was kept for them. This writes
+  /// nothing, but needs a metadata snapshot that the log reaches and the synced database covers.
+  ///
+  /// @return false if the copies are still needed
   private boolean releaseCopies(LongPredicate logReaches) {
     SnapshotPolicy policy = creator.get().policy();
     if (damage.isDamaged() || policy.awaitsReader(environment.nanoTime())) {
@@ -156,11 +152,9 @@ final class DatabaseSnapshots implements SnapshotDatabase {
     return true;
   }
 
-  /**
-   * Postpones a due snapshot of a damaged database, because it would discard the replacement or
-   * outdate it. No replacement may ever come, so until one does, the log is bounded like the log
-   * that a leader pins for a transfer.
-   */
+  /// Postpones a due snapshot of a damaged database, because it would discard the replacement or
+  /// outdate it. No replacement may ever come, so until one does, the log is bounded like the log
+  /// that a leader pins for a transfer.
   @Override
   public boolean postponeSnapshot() {
     if (!damage.wantsSnapshot()) {

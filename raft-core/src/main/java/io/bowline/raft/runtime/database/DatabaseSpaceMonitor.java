@@ -6,20 +6,18 @@ import io.bowline.raft.runtime.state.Applier;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/**
- * Tracks whether a durable state machine's disk is full (durability.md rule D-e). It asks the state
- * machine after each iteration of the apply stage, and on a timer while the disk is full, because
- * no entries arrive then.
- *
- * <p>Owned by the apply stage, except where noted.
- */
+/// Tracks whether a durable state machine's disk is full (durability.md rule D-e). It asks the
+/// state machine after each iteration of the apply stage, and on a timer while the disk is full,
+/// because no entries arrive then.
+///
+/// Owned by the apply stage, except where noted.
 final class DatabaseSpaceMonitor {
   private static final long POLL_NANOS = 200_000_000L;
 
-  /** A failed restore frees space, so the disk can seem to have room right afterwards. */
+  /// A failed restore frees space, so the disk can seem to have room right afterwards.
   private static final int POLLS_AFTER_FAILED_RESTORE = 25;
 
-  /** A backoff doubles if the previous one began less than this long ago. */
+  /// A backoff doubles if the previous one began less than this long ago.
   private static final long BACKOFF_MEMORY_NANOS = 30_000_000_000L;
 
   private final Applier.Durable database;
@@ -43,17 +41,17 @@ final class DatabaseSpaceMonitor {
     this.onSpaceChanged = onSpaceChanged;
   }
 
-  /** Whether the disk is full, or counts as full during a backoff. Thread-safe. */
+  /// Whether the disk is full, or counts as full during a backoff. Thread-safe.
   boolean isFull() {
     return isFull;
   }
 
-  /** Thread-safe. */
+  /// Thread-safe.
   boolean isPollDue() {
     return timer.isDue();
   }
 
-  /** Whether the database can take no further batch until it has space. Thread-safe. */
+  /// Whether the database can take no further batch until it has space. Thread-safe.
   boolean pausesApplying() {
     return pausesApplying;
   }
@@ -68,14 +66,14 @@ final class DatabaseSpaceMonitor {
     update(pollsToSkip > 0 || isOutOfSpace());
   }
 
-  /** Treats the disk as full for a while, after a restore has failed for lack of space. */
+  /// Treats the disk as full for a while, after a restore has failed for lack of space.
   void onRestoreFailed(Throwable thrown) {
     environment.guard().reportFailure("no space to restore a snapshot; will retry", thrown);
     pollsToSkip = POLLS_AFTER_FAILED_RESTORE;
     update(true);
   }
 
-  /** Treats the disk as full before a reopening, for longer if failures repeat. */
+  /// Treats the disk as full before a reopening, for longer if failures repeat.
   void backOff() {
     long now = environment.nanoTime();
     backoffPolls =
@@ -109,7 +107,7 @@ final class DatabaseSpaceMonitor {
     }
   }
 
-  /** Thread-safe. */
+  /// Thread-safe.
   void stop() {
     timer.cancel();
   }

@@ -33,39 +33,34 @@ import java.util.function.Function;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Owns the database of a durable state machine: its records, syncs, scans, disk space and damage.
- * The thread that meets a failure records it in {@link DatabaseDamage}, and the apply stage acts on
- * it in {@link #startRecovery} and {@link #restore}.
- *
- * <ul>
- *   <li><b>A failed read</b>, by a query, a scan, a hash or a copy, changes no data. The replica
- *       keeps applying and avoids leading. If it may heal, it asks for a snapshot, and heals once
- *       that has arrived. Otherwise it waits for an operator. A shortage is no damage.
- *   <li><b>A full disk</b>, which {@link DatabaseSpaceMonitor} learns from the database, makes the
- *       node accept no new entries. It answers reads, and applies the entries that it has until the
- *       database's backlog is full. Syncs and restores that lacked space are repeated.
- *   <li><b>A failed batch, or any other failed sync,</b> may have lost writes, so applying stops.
- *       The replica reopens the database if the state machine says that this cures the error. It
- *       heals if data is corrupt or unreadable, and it may heal. Otherwise it halts, as after a
- *       failed fsync, or a batch that throws for lack of space.
- * </ul>
- *
- * <p><em>Reopening</em> returns the database to what a restart would find, and needs no peer.
- * <em>Healing</em> replaces it by a snapshot, and needs {@code rebuildsFromPeers} and three voters.
- * The old files stay until that snapshot is verified. After either, the replica replays the log,
- * and answers no read below its {@linkplain ReplicaCondition#replayIndex earlier index}. Both need
- * a storage with snapshots.
- *
- * <p>The proposals of a failed batch end as {@code Unknown}, although they are committed. Until the
- * replay has ended, new reads are refused, so that clients ask another member. A healing also
- * reports the state as lost: a leader steps down, and the replica only votes and stores entries.
- *
- * <p>A healing may need a leader, and there is none if all voters have stopped applying. A replica
- * without a leader therefore {@linkplain #retry retries} a database that was only unreadable.
- *
- * <p>{@link StateStore} gives each method's thread.
- */
+/// Owns the database of a durable state machine: its records, syncs, scans, disk space and damage.
+/// The thread that meets a failure records it in [DatabaseDamage], and the apply stage acts on it
+/// in [#startRecovery] and [#restore].
+///
+/// - **A failed read**, by a query, a scan, a hash or a copy, changes no data. The replica keeps
+///   applying and avoids leading. If it may heal, it asks for a snapshot, and heals once that has
+///   arrived. Otherwise it waits for an operator. A shortage is no damage.
+/// - **A full disk**, which [DatabaseSpaceMonitor] learns from the database, makes the node accept
+///   no new entries. It answers reads, and applies the entries that it has until the database's
+///   backlog is full. Syncs and restores that lacked space are repeated.
+/// - **A failed batch, or any other failed sync,** may have lost writes, so applying stops. The
+///   replica reopens the database if the state machine says that this cures the error. It heals if
+///   data is corrupt or unreadable, and it may heal. Otherwise it halts, as after a failed fsync,
+///   or a batch that throws for lack of space.
+///
+/// *Reopening* returns the database to what a restart would find, and needs no peer. *Healing*
+/// replaces it by a snapshot, and needs `rebuildsFromPeers` and three voters. The old files stay
+/// until that snapshot is verified. After either, the replica replays the log, and answers no read
+/// below its [earlier index][ReplicaCondition#replayIndex]. Both need a storage with snapshots.
+///
+/// The proposals of a failed batch end as `Unknown`, although they are committed. Until the replay
+/// has ended, new reads are refused, so that clients ask another member. A healing also reports the
+/// state as lost: a leader steps down, and the replica only votes and stores entries.
+///
+/// A healing may need a leader, and there is none if all voters have stopped applying. A replica
+/// without a leader therefore [retries][#retry] a database that was only unreadable.
+///
+/// [StateStore] gives each method's thread.
 public final class DatabaseStore implements StateStore {
   private final GuardedEnvironment environment;
   private final Applier applier;
@@ -83,21 +78,19 @@ public final class DatabaseStore implements StateStore {
   private final DatabaseRetryTimer retryTimer;
   private final DatabaseLossTracker lossTracker;
 
-  /** A {@link SnapshotStore}, or {@link #LOG_ONLY} for a state machine without snapshots. */
+  /// A [SnapshotStore], or [#LOG_ONLY] for a state machine without snapshots.
   private final StateStore snapshots;
 
-  /** The latest scan, which may have ended. Written by the scrubber's thread. */
+  /// The latest scan, which may have ended. Written by the scrubber's thread.
   private volatile @Nullable DatabaseScan scan;
 
-  /** The end of the last batch that failed on lost data. Confined to the apply stage. */
+  /// The end of the last batch that failed on lost data. Confined to the apply stage.
   private long corruptBatchEnd;
 
-  /**
-   * Loads the database's records. {@code initial} is the membership before the first entry.
-   *
-   * @throws StorageException if they do not match the log, or are unreadable and cannot be healed,
-   *     or if the service does not declare a stored table
-   */
+  /// Loads the database's records. `initial` is the membership before the first entry.
+  ///
+  /// @throws StorageException if they do not match the log, or are unreadable and cannot be healed,
+  ///   or if the service does not declare a stored table
   public DatabaseStore(StateContext context, DatabaseContext host, Membership initial)
       throws StorageException {
     this.environment = context.environment();
@@ -144,7 +137,7 @@ public final class DatabaseStore implements StateStore {
             context, damage, syncer, lossTracker, isAnyDiskFull, () -> restorable().creator()));
   }
 
-  /** For restores, healings and reopenings, which start only if {@link #canRestore}. */
+  /// For restores, healings and reopenings, which start only if [#canRestore].
   private SnapshotStore restorable() {
     return (SnapshotStore) snapshots;
   }
@@ -169,11 +162,9 @@ public final class DatabaseStore implements StateStore {
     }
   }
 
-  /**
-   * Marks a durable state machine's content as invalid, so that the node restores the leader's
-   * snapshot over it. A rebuilt replica needs this because the content is ahead of its empty log.
-   * Call it before the node is constructed. Idempotent.
-   */
+  /// Marks a durable state machine's content as invalid, so that the node restores the leader's
+  /// snapshot over it. A rebuilt replica needs this because the content is ahead of its empty log.
+  /// Call it before the node is constructed. Idempotent.
   public static void invalidate(Applier applier, RaftStorage storage) throws StorageException {
     Applier.Durable durable = applier.durable();
     if (durable != null) {
@@ -261,17 +252,15 @@ public final class DatabaseStore implements StateStore {
         && (condition.hasReplacement() || damage.isUnusable());
   }
 
-  /** A usable database keeps serving until a snapshot that can replace it is on disk. */
+  /// A usable database keeps serving until a snapshot that can replace it is on disk.
   private boolean decidesToHeal(ApplyStage stage) {
     condition.onReplacementTried();
     return damage.isUnusable()
         || (damage.isDamaged() && restorable().restorer().hasSnapshot(stage::logReaches));
   }
 
-  /**
-   * Stops using the database, and changes nothing on disk. A replica that still serves gets here
-   * only with a snapshot, so some peer was intact.
-   */
+  /// Stops using the database, and changes nothing on disk. A replica that still serves gets here
+  /// only with a snapshot, so some peer was intact.
   private void startHealing(ApplyStage stage) {
     replica.onHealingStarted(stage.lastApplied());
     stage.requestRestore();
@@ -297,7 +286,7 @@ public final class DatabaseStore implements StateStore {
     return (!replica.isContentValid() && damage.isDamaged()) || condition.mustReopen();
   }
 
-  /** Reports that this replica is replacing a lost voter of the same node. Thread-safe. */
+  /// Reports that this replica is replacing a lost voter of the same node. Thread-safe.
   @Override
   public void onReplacingLostVoter() {
     lossTracker.onReplacingLostVoter();
@@ -328,10 +317,8 @@ public final class DatabaseStore implements StateStore {
     }
   }
 
-  /**
-   * A refused replica halts before it reports the snapshot as applied, so it is not promoted. Its
-   * restore is complete, so it needs no other snapshot, whichever version starts next.
-   */
+  /// A refused replica halts before it reports the snapshot as applied, so it is not promoted. Its
+  /// restore is complete, so it needs no other snapshot, whichever version starts next.
   private RestoreResult restoreAndCheckTables(ApplyStage stage) throws Exception {
     SnapshotMeta restored = restoreSnapshot(stage);
     if (restored != null) {
@@ -363,10 +350,8 @@ public final class DatabaseStore implements StateStore {
     return new RestoreResult.Halt(condition.mustReopen(), thrown, remedy);
   }
 
-  /**
-   * An outage of the storage also fails the reads of the new database. Another attempt is safe,
-   * because it discards that database too.
-   */
+  /// An outage of the storage also fails the reads of the new database. Another attempt is safe,
+  /// because it discards that database too.
   private boolean mayRepeatHealing(Throwable thrown) {
     StorageException error = DatabaseDamage.storageError(thrown);
     return error != null
@@ -377,10 +362,8 @@ public final class DatabaseStore implements StateStore {
         && database.reopensAfterReadError();
   }
 
-  /**
-   * Reopens the database (durability.md rule D-e). Returns its position, or null if it needs a
-   * snapshot, because it has turned out corrupt or the error had interrupted a restore.
-   */
+  /// Reopens the database (durability.md rule D-e). Returns its position, or null if it needs a
+  /// snapshot, because it has turned out corrupt or the error had interrupted a restore.
   private @Nullable SnapshotMeta reopen(ApplyStage stage) throws Exception {
     SnapshotRestorer.Restored reloaded;
     try {
@@ -398,10 +381,8 @@ public final class DatabaseStore implements StateStore {
     return continueFrom(reloaded, stage);
   }
 
-  /**
-   * Reopens a database that was given up after a failed read, and returns its position, or null if
-   * it still fails (durability.md rule P10). It stays damaged, and heals once a leader can help.
-   */
+  /// Reopens a database that was given up after a failed read, and returns its position, or null if
+  /// it still fails (durability.md rule P10). It stays damaged, and heals once a leader can help.
   private @Nullable SnapshotMeta retry(ApplyStage stage) {
     SnapshotRestorer.Restored reloaded;
     try {
@@ -431,10 +412,8 @@ public final class DatabaseStore implements StateStore {
     return reloaded.meta();
   }
 
-  /**
-   * Restores the newest intact snapshot beyond the applied index, or returns null if there is none.
-   * A damaged database accepts an older one too, if the log holds the entries after it.
-   */
+  /// Restores the newest intact snapshot beyond the applied index, or returns null if there is
+  /// none. A damaged database accepts an older one too, if the log holds the entries after it.
   private @Nullable SnapshotMeta restoreSnapshot(ApplyStage stage) throws Exception {
     condition.onReplacementTried();
     if (!damage.isDamaged()) {
@@ -449,7 +428,7 @@ public final class DatabaseStore implements StateStore {
     return restoreNewest(stage, stage::logReaches);
   }
 
-  /** Takes the steps that {@link DurableStateRecords} lists. */
+  /// Takes the steps that [DurableStateRecords] lists.
   private @Nullable SnapshotMeta restoreNewest(ApplyStage stage, LongPredicate isRecentEnough)
       throws Exception {
     SnapshotRestorer restorer = restorable().restorer();
@@ -584,15 +563,13 @@ public final class DatabaseStore implements StateStore {
     }
   }
 
-  /** Whether the database can list its whole content. Thread-safe. */
+  /// Whether the database can list its whole content. Thread-safe.
   public boolean isScannable() {
     return applier.isComparable();
   }
 
-  /**
-   * Prepares a scan, which begins when the apply stage next runs. Returns null if the database
-   * cannot be scanned now. Called by the scrubber.
-   */
+  /// Prepares a scan, which begins when the apply stage next runs. Returns null if the database
+  /// cannot be scanned now. Called by the scrubber.
   public @Nullable DatabaseScan requestScan(long bytesPerSecond) {
     damage.reconsiderHealing();
     DatabaseScan previous = scan;

@@ -27,42 +27,36 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads and writes the records that a durable state machine stores for the library: the last
- * applied entry, and the membership and sessions at that entry. After a restart, applying resumes
- * with the next entry.
- *
- * <p>Only the writes of locally durable entries reach the database (durability.md rule O5), so a
- * state that is ahead of the log belongs to a different log and is rejected.
- *
- * <p>A restore may overwrite these records, and its writes need not be durable when it returns. It
- * therefore has these steps:
- *
- * <ol>
- *   <li>Create the marker file beside the snapshots. While it exists, the records are ignored.
- *   <li>{@link #markIncomplete}, and call the state machine's {@code restore}.
- *   <li>{@link #markIncomplete} again, which deletes any records that the snapshot brought.
- *   <li>Delete the marker.
- *   <li>Hand the new records to the next {@code apply} (see {@link #onRestored}).
- * </ol>
- *
- * <p>A crash loses only the newest writes of {@code restore} and {@code apply}, so a valid position
- * proves that the whole restore survived. Without one, the next start repeats the restore.
- *
- * <p>A state machine that can sync does so after {@code restore}. Step 3 then stores the new
- * records at once (see {@link #storeRestored}), and step 5 is unnecessary.
- *
- * <p>Owned by the apply stage.
- */
+/// Reads and writes the records that a durable state machine stores for the library: the last
+/// applied entry, and the membership and sessions at that entry. After a restart, applying resumes
+/// with the next entry.
+///
+/// Only the writes of locally durable entries reach the database (durability.md rule O5), so a
+/// state that is ahead of the log belongs to a different log and is rejected.
+///
+/// A restore may overwrite these records, and its writes need not be durable when it returns. It
+/// therefore has these steps:
+///
+/// 1. Create the marker file beside the snapshots. While it exists, the records are ignored.
+/// 2. [#markIncomplete], and call the state machine's `restore`.
+/// 3. [#markIncomplete] again, which deletes any records that the snapshot brought.
+/// 4. Delete the marker.
+/// 5. Hand the new records to the next `apply` (see [#onRestored]).
+///
+/// A crash loses only the newest writes of `restore` and `apply`, so a valid position proves that
+/// the whole restore survived. Without one, the next start repeats the restore.
+///
+/// A state machine that can sync does so after `restore`. Step 3 then stores the new records at
+/// once (see [#storeRestored]), and step 5 is unnecessary.
+///
+/// Owned by the apply stage.
 public final class DurableStateRecords {
   private static final byte[] POSITION = {0};
   private static final byte[] MEMBERSHIP = {1};
   private static final byte VERSION = 1;
 
-  /**
-   * The oldest record format version that a node can read. Never raise it, because data written by
-   * released versions must stay readable.
-   */
+  /// The oldest record format version that a node can read. Never raise it, because data written by
+  /// released versions must stay readable.
   private static final byte MIN_VERSION = 1;
 
   private static final int POSITION_BYTES = 1 + 1 + 7 * Long.BYTES;
@@ -72,29 +66,25 @@ public final class DurableStateRecords {
   private final SessionRecords changes = new SessionRecords();
   private final SessionTable sessions;
 
-  /**
-   * Describes the last entry that the state machine had applied and persisted when the node
-   * started, or null if there was none.
-   */
+  /// Describes the last entry that the state machine had applied and persisted when the node
+  /// started, or null if there was none.
   private final @Nullable SnapshotMeta persistedPrefix;
 
-  /** Whether no {@code apply} confirmed the last restore, so that the state may be partial. */
+  /// Whether no `apply` confirmed the last restore, so that the state may be partial.
   private final boolean restoreIncomplete;
 
   private MembershipAt membership;
 
-  /** Whether {@link #membership} has changed since it was last handed to the state machine. */
+  /// Whether [#membership] has changed since it was last handed to the state machine.
   private boolean membershipUnsaved;
 
   private @Nullable FoundingId bootstrapId;
 
-  /**
-   * Loads and validates the state machine's records, without modifying them.
-   *
-   * @param initial the membership that precedes the first entry
-   * @param isUnreadable whether to start without records, because the database is corrupt
-   * @throws StorageException if the records are unreadable or do not match the log
-   */
+  /// Loads and validates the state machine's records, without modifying them.
+  ///
+  /// @param initial the membership that precedes the first entry
+  /// @param isUnreadable whether to start without records, because the database is corrupt
+  /// @throws StorageException if the records are unreadable or do not match the log
   DurableStateRecords(
       Applier.Durable machine, RaftStorage storage, Membership initial, boolean isUnreadable)
       throws StorageException {
@@ -133,20 +123,16 @@ public final class DurableStateRecords {
     }
   }
 
-  /**
-   * The decoded position record.
-   *
-   * @param incomplete whether the state may be partly restored, which voids all but the ID
-   * @param changed the entry of the newest membership, or zero for the initial one
-   */
+  /// The decoded position record.
+  ///
+  /// @param incomplete whether the state may be partly restored, which voids all but the ID
+  /// @param changed the entry of the newest membership, or zero for the initial one
   record Position(
       boolean incomplete, EntryId last, long time, EntryId changed, FoundingId bootstrapId) {}
 
-  /**
-   * Decodes the position record, or returns null if there are no records.
-   *
-   * @throws IllegalArgumentException if the records are malformed
-   */
+  /// Decodes the position record, or returns null if there are no records.
+  ///
+  /// @throws IllegalArgumentException if the records are malformed
   static @Nullable Position readPosition(List<StateRecord> stored) throws StorageException {
     ByteBuffer in = find(POSITION, stored);
     if (in == null) {
@@ -175,7 +161,7 @@ public final class DurableStateRecords {
         incomplete, last, time, changed, new FoundingId(in.getLong(), in.getLong()));
   }
 
-  /** Decodes the membership record, which is absent until the initial membership changes. */
+  /// Decodes the membership record, which is absent until the initial membership changes.
   static @Nullable Membership readMembership(List<StateRecord> stored) {
     ByteBuffer newest = find(MEMBERSHIP, stored);
     return newest == null ? null : Membership.decode(newest);
@@ -247,7 +233,7 @@ public final class DurableStateRecords {
     }
   }
 
-  /** Loads the records again, after the database has lost its newest writes. */
+  /// Loads the records again, after the database has lost its newest writes.
   SnapshotRestorer.Restored reload() throws Exception {
     List<StateRecord> stored = machine.stored();
     Membership first = requireNonNull(storage.identity().founding().record());
@@ -265,30 +251,26 @@ public final class DurableStateRecords {
         SessionTable.load(membership.membership().settings(), stored, changes));
   }
 
-  /** The session table loaded from the records. */
+  /// The session table loaded from the records.
   SessionTable sessions() {
     return sessions;
   }
 
-  /**
-   * Describes the last entry that the state machine had applied and persisted when the node
-   * started, or returns null if there was none.
-   */
+  /// Describes the last entry that the state machine had applied and persisted when the node
+  /// started, or returns null if there was none.
   @Nullable SnapshotMeta persistedPrefix() {
     return persistedPrefix;
   }
 
-  /** Whether the previous process exited in the middle of a restore. */
+  /// Whether the previous process exited in the middle of a restore.
   boolean isRestoreIncomplete() {
     return restoreIncomplete;
   }
 
   // ---- updates
 
-  /**
-   * Returns the bookkeeping records that the state machine must store in the same transaction as
-   * the batch that it has just applied.
-   */
+  /// Returns the bookkeeping records that the state machine must store in the same transaction as
+  /// the batch that it has just applied.
   List<StateRecord> recordsFor(EntryBatch batch) {
     List<StateRecord> all = changes.drain();
     for (MembershipAt entry : batch.memberships()) {
@@ -320,10 +302,7 @@ public final class DurableStateRecords {
     return StateRecord.put(POSITION, out.array());
   }
 
-  /**
-   * Like {@link #markIncomplete}, but keeps the stored bootstrap ID and leaves an empty state
-   * alone.
-   */
+  /// Like [#markIncomplete], but keeps the stored bootstrap ID and leaves an empty state alone.
   static void invalidate(Applier.Durable machine) throws Exception {
     List<StateRecord> stored = machine.stored();
     ByteBuffer old = find(POSITION, stored);
@@ -342,12 +321,12 @@ public final class DurableStateRecords {
     machine.store(updates);
   }
 
-  /** Durably replaces all records by a position that marks the state as invalid. */
+  /// Durably replaces all records by a position that marks the state as invalid.
   void markIncomplete() throws Exception {
     replaceAll(List.of(position(EntryId.ZERO, 0, true)));
   }
 
-  /** Durably replaces all records by those of a restored snapshot, whose state must be synced. */
+  /// Durably replaces all records by those of a restored snapshot, whose state must be synced.
   void storeRestored(SnapshotMeta meta, SessionTable restored) throws Exception {
     onRestored(meta, restored);
     membershipUnsaved = false;
@@ -366,7 +345,7 @@ public final class DurableStateRecords {
     machine.store(updates);
   }
 
-  /** Adds the restored snapshot's membership and sessions to the next {@link #recordsFor}. */
+  /// Adds the restored snapshot's membership and sessions to the next [#recordsFor].
   void onRestored(SnapshotMeta meta, SessionTable restored) {
     membershipUnsaved = true;
     membership = meta.membership();

@@ -5,14 +5,12 @@ import java.util.LinkedHashSet;
 import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Lets the databases of one host take turns at their periodic syncs (durability.md rule F9). Each
- * sync writes files and hastens a compaction, so a thousand databases could otherwise swamp the
- * disk.
- *
- * <p>A turn consists of one sync and a pause nine times as long. Turns are also limited in length,
- * so that one hung database cannot stop the syncs of the others. Thread-safe.
- */
+/// Lets the databases of one host take turns at their periodic syncs (durability.md rule F9). Each
+/// sync writes files and hastens a compaction, so a thousand databases could otherwise swamp the
+/// disk.
+///
+/// A turn consists of one sync and a pause nine times as long. Turns are also limited in length, so
+/// that one hung database cannot stop the syncs of the others. Thread-safe.
 public final class SyncLimiter {
   private static final int PAUSE_FACTOR = 9;
   private static final long MAX_TURN_NANOS = 10_000_000_000L;
@@ -29,7 +27,7 @@ public final class SyncLimiter {
     this.environment = environment;
   }
 
-  /** Queues an action that starts a sync without blocking. Call {@link #finish} after the sync. */
+  /// Queues an action that starts a sync without blocking. Call [#finish] after the sync.
   void add(Runnable start) {
     synchronized (this) {
       queue.add(start);
@@ -37,7 +35,7 @@ public final class SyncLimiter {
     advance();
   }
 
-  /** Ends or withdraws the sync that the action starts. {@code nanos} is how long it ran. */
+  /// Ends or withdraws the sync that the action starts. `nanos` is how long it ran.
   void finish(Runnable start, long nanos) {
     synchronized (this) {
       queue.remove(start);

@@ -1,7 +1,4 @@
-/**
- * Runs a durable state machine's database, and handles its failures. Start with {@code
- * DatabaseStore}.
- */
+/// Runs a durable state machine's database, and handles its failures. Start with `DatabaseStore`.
 @NullMarked
 package io.bowline.raft.runtime.database;
 

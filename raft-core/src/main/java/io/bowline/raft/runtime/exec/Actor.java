@@ -4,15 +4,13 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.Executor;
 
-/**
- * Base class for a stage: processes queued work on a shared executor, on one thread at a time.
- *
- * <p>An actor is idle, scheduled, running or retired. Waking it submits a task only if it is idle.
- * Each iteration does a bounded amount of work. If work remains, the actor goes to the back of the
- * executor's queue, so that it cannot starve other actors.
- *
- * <p>State transitions are atomic, and each iteration happens before the next.
- */
+/// Base class for a stage: processes queued work on a shared executor, on one thread at a time.
+///
+/// An actor is idle, scheduled, running or retired. Waking it submits a task only if it is idle.
+/// Each iteration does a bounded amount of work. If work remains, the actor goes to the back of the
+/// executor's queue, so that it cannot starve other actors.
+///
+/// State transitions are atomic, and each iteration happens before the next.
 public abstract class Actor implements Runnable {
   private static final int MAX_INLINE_ITERATIONS = 4;
 
@@ -43,7 +41,7 @@ public abstract class Actor implements Runnable {
     this.executor = executor;
   }
 
-  /** Schedules an iteration if the actor is idle. Call it after queueing work. Thread-safe. */
+  /// Schedules an iteration if the actor is idle. Call it after queueing work. Thread-safe.
   public final void wake() {
     if (state == IDLE && STATE.compareAndSet(this, IDLE, SCHEDULED)) {
       boolean accepted = false;
@@ -60,11 +58,9 @@ public abstract class Actor implements Runnable {
     }
   }
 
-  /**
-   * Like {@link #wake}, but runs an idle actor on the calling thread to save a thread switch. After
-   * a few iterations the remaining work moves to the executor. Only for library and transport
-   * threads.
-   */
+  /// Like [#wake], but runs an idle actor on the calling thread to save a thread switch. After a
+  /// few iterations the remaining work moves to the executor. Only for library and transport
+  /// threads.
   public final void wakeOnCallingThread() {
     int iterations = 0;
     while (iterations < MAX_INLINE_ITERATIONS && tryStart(IDLE)) {
@@ -83,7 +79,7 @@ public abstract class Actor implements Runnable {
     return state == from && STATE.compareAndSet(this, from, RUNNING);
   }
 
-  /** Called by the executor. Does nothing unless scheduled, so running a task twice is harmless. */
+  /// Called by the executor. Does nothing unless scheduled, so running a task twice is harmless.
   @Override
   public final void run() {
     if (!tryStart(SCHEDULED)) {
@@ -95,9 +91,7 @@ public abstract class Actor implements Runnable {
     }
   }
 
-  /**
-   * Runs one iteration. Wakeups during it are ignored, so the caller must recheck {@link #hasWork}.
-   */
+  /// Runs one iteration. Wakeups during it are ignored, so the caller must recheck [#hasWork].
   private void runAndRelease() {
     try {
       runIteration();
@@ -114,7 +108,7 @@ public abstract class Actor implements Runnable {
     afterIteration();
   }
 
-  /** Runs after an iteration has been counted, possibly while the next one runs. */
+  /// Runs after an iteration has been counted, possibly while the next one runs.
   protected void afterIteration() {}
 
   @SuppressWarnings("ReferenceEquality") // compares identities
@@ -130,12 +124,10 @@ public abstract class Actor implements Runnable {
     }
   }
 
-  /**
-   * Prevents further iterations.
-   *
-   * @param onStopped runs immediately if no iteration is in progress, otherwise on that iteration's
-   *     thread when it ends
-   */
+  /// Prevents further iterations.
+  ///
+  /// @param onStopped runs immediately if no iteration is in progress, otherwise on that
+  ///   iteration's thread when it ends
   public final void retire(Runnable onStopped) {
     whenRetired = onStopped;
     while (true) {
@@ -153,44 +145,39 @@ public abstract class Actor implements Runnable {
     }
   }
 
-  /** Whether the actor is retired, or idle with no queued work. Used to verify shutdown. */
+  /// Whether the actor is retired, or idle with no queued work. Used to verify shutdown.
   public final boolean isIdle() {
     int current = state;
     return current == RETIRED || (current == IDLE && !hasWork());
   }
 
-  /** Whether an iteration is running. Thread-safe. */
+  /// Whether an iteration is running. Thread-safe.
   final boolean isRunning() {
     return state == RUNNING;
   }
 
-  /** Whether an iteration is scheduled or running. Thread-safe. */
+  /// Whether an iteration is scheduled or running. Thread-safe.
   public final boolean isAwake() {
     int current = state;
     return current != IDLE && current != RETIRED;
   }
 
-  /**
-   * Whether {@link #onFailure} ran out of memory, so that it may not have halted the node.
-   * Thread-safe.
-   */
+  /// Whether [#onFailure] ran out of memory, so that it may not have halted the node. Thread-safe.
   public final boolean lackedMemoryToHalt() {
     return outOfMemory;
   }
 
-  /** The number of finished iterations. Thread-safe. */
+  /// The number of finished iterations. Thread-safe.
   public final long iterations() {
     return iterations;
   }
 
-  /** Processes a bounded amount of queued work. */
+  /// Processes a bounded amount of queued work.
   public abstract void runIteration();
 
-  /**
-   * Handles an exception from an iteration, which indicates a bug in the library or in user code.
-   */
+  /// Handles an exception from an iteration, which indicates a bug in the library or in user code.
   public abstract void onFailure(Throwable cause);
 
-  /** Whether another iteration is needed. */
+  /// Whether another iteration is needed.
   public abstract boolean hasWork();
 }

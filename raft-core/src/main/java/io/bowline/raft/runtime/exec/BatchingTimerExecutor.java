@@ -7,11 +7,9 @@ import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/**
- * A timer thread that runs the timers that are due together in one {@link DeferredWakeups} scope.
- * The groups of a host align their heartbeats, so their timers then wake a worker once instead of
- * once per group. Thread-safe.
- */
+/// A timer thread that runs the timers that are due together in one [DeferredWakeups] scope. The
+/// groups of a host align their heartbeats, so their timers then wake a worker once instead of once
+/// per group. Thread-safe.
 final class BatchingTimerExecutor {
   private static final int MAX_BATCH_TIMERS = 256;
 
@@ -22,7 +20,7 @@ final class BatchingTimerExecutor {
     executor.setRemoveOnCancelPolicy(true);
   }
 
-  /** Schedules a task, unless this executor is closed. Returns the action that cancels it. */
+  /// Schedules a task, unless this executor is closed. Returns the action that cancels it.
   Runnable schedule(long deadlineNanos, Runnable task) {
     ScheduledFuture<?> timer =
         executor.schedule(
@@ -49,7 +47,7 @@ final class BatchingTimerExecutor {
     }
   }
 
-  /** Cancels all timers. The thread is not interrupted, because a timer may be running a stage. */
+  /// Cancels all timers. The thread is not interrupted, because a timer may be running a stage.
   void close() {
     executor.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
     executor.shutdown();

@@ -8,23 +8,21 @@ import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A command that the leader's own code proposes, and that every {@code RocksService} applies
- * without a handler. It is an ordinary typed command with a reserved name, whose request is the
- * kind's code in one byte and then the payload. Its reply is that of a tick.
- *
- * <p>A replica trusts its content, so a node refuses it from every caller, even from its own
- * process. Only a {@link Proposer} can append it.
- */
+/// A command that the leader's own code proposes, and that every `RocksService` applies without a
+/// handler. It is an ordinary typed command with a reserved name, whose request is the kind's code
+/// in one byte and then the payload. Its reply is that of a tick.
+///
+/// A replica trusts its content, so a node refuses it from every caller, even from its own process.
+/// Only a [Proposer] can append it.
 public record BuiltInCommand(Kind kind, Payload payload) {
-  /** The first feature level with built-in commands. */
+  /// The first feature level with built-in commands.
   public static final int FEATURE_LEVEL = 4;
 
-  /** What a command does. Logs store the codes, so they must never change. */
+  /// What a command does. Logs store the codes, so they must never change.
   public enum Kind {
-    /** Sets the group's date (protocol.md rule 46). */
+    /// Sets the group's date (protocol.md rule 46).
     DATE_CORRECTION(1),
-    /** Reports the result or the failure of one attempt of a call to another system. */
+    /// Reports the result or the failure of one attempt of a call to another system.
     CALL_OUTCOME(2);
 
     private final byte code;
@@ -34,18 +32,16 @@ public record BuiltInCommand(Kind kind, Payload payload) {
     }
   }
 
-  /** The leadership of one term. A leader task's {@code Leadership} implements this interface. */
+  /// The leadership of one term. A leader task's `Leadership` implements this interface.
   public interface Proposer {
-    /**
-     * Proposes the command in this term only, without the service's admission rule. Below {@link
-     * #FEATURE_LEVEL}, it is refused as invalid. Calls the command codec on the calling thread.
-     *
-     * @return completes on one of the node's stages, so its dependents must not block
-     */
+    /// Proposes the command in this term only, without the service's admission rule. Below
+    /// [#FEATURE_LEVEL], it is refused as invalid. Calls the command codec on the calling thread.
+    ///
+    /// @return completes on one of the node's stages, so its dependents must not block
     CompletableFuture<? extends Outcome<?>> proposeBuiltIn(BuiltInCommand command);
   }
 
-  /** Returns the content of a built-in command, or null for any other object. */
+  /// Returns the content of a built-in command, or null for any other object.
   public static @Nullable BuiltInCommand from(Object command) {
     if (!(command instanceof Command typed) || !typed.isBuiltIn()) {
       return null;
@@ -59,7 +55,7 @@ public record BuiltInCommand(Kind kind, Payload payload) {
     throw new IllegalArgumentException("a built-in command has the unknown kind " + bytes[0]);
   }
 
-  /** Returns the form that codecs and state machines take. */
+  /// Returns the form that codecs and state machines take.
   public Command toCommand() {
     return Command.builtIn(
         ByteBuffer.allocate(1 + payload.length()).put(kind.code).put(payload.view()).array());

@@ -6,22 +6,20 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * Runs a node's user callbacks in order and one at a time, unless one blocks.
- *
- * <p>A callback may block on a future that only a later callback completes. A watchdog timer
- * detects the stall and runs the queued callbacks on a spare thread, newest first, because the
- * awaited request was probably submitted last. A blocked callback therefore delays other outcomes,
- * including timeouts, by at most twice {@link #STUCK_NANOS}.
- *
- * <p>If the user's executor rejects, drops or delays its task, no callback is blocked, so a spare
- * thread runs that task and keeps the order. Virtual threads are delayed while all carriers are
- * busy.
- *
- * <p>This is the callback stage. Any thread may submit.
- */
+/// Runs a node's user callbacks in order and one at a time, unless one blocks.
+///
+/// A callback may block on a future that only a later callback completes. A watchdog timer detects
+/// the stall and runs the queued callbacks on a spare thread, newest first, because the awaited
+/// request was probably submitted last. A blocked callback therefore delays other outcomes,
+/// including timeouts, by at most twice [#STUCK_NANOS].
+///
+/// If the user's executor rejects, drops or delays its task, no callback is blocked, so a spare
+/// thread runs that task and keeps the order. Virtual threads are delayed while all carriers are
+/// busy.
+///
+/// This is the callback stage. Any thread may submit.
 final class CallbackExecutor extends Actor implements Executor {
-  /** A callback that runs for this long is considered blocked. */
+  /// A callback that runs for this long is considered blocked.
   static final long STUCK_NANOS = 50_000_000L;
 
   private static final int MAX_CALLBACKS_PER_ITERATION = 256;
@@ -30,10 +28,8 @@ final class CallbackExecutor extends Actor implements Executor {
   private final UserCodeGuard guard;
   private final ConcurrentLinkedDeque<Runnable> waiting = new ConcurrentLinkedDeque<>();
 
-  /**
-   * The number of callbacks started so far. If it stays the same between two periodic checks while
-   * callbacks are queued, they are considered stalled.
-   */
+  /// The number of callbacks started so far. If it stays the same between two periodic checks while
+  /// callbacks are queued, they are considered stalled.
   private final AtomicLong begun = new AtomicLong();
 
   private final AtomicInteger busySpares = new AtomicInteger();
@@ -46,7 +42,7 @@ final class CallbackExecutor extends Actor implements Executor {
     this.guard = guard;
   }
 
-  /** Submits to the user's executor, and falls back to a spare thread if the task is rejected. */
+  /// Submits to the user's executor, and falls back to a spare thread if the task is rejected.
   private record FallbackExecutor(
       NodeEnvironment environment, Executor delegate, UserCodeGuard guard) implements Executor {
     @Override
@@ -61,7 +57,7 @@ final class CallbackExecutor extends Actor implements Executor {
     }
   }
 
-  /** Queues a callback. Never throws or blocks. */
+  /// Queues a callback. Never throws or blocks.
   @Override
   public void execute(Runnable call) {
     waiting.add(call);
@@ -108,11 +104,9 @@ final class CallbackExecutor extends Actor implements Executor {
     }
   }
 
-  /**
-   * Starts spare threads if callbacks are queued and none has started since the last check. Their
-   * number doubles each time, so that a burst of blocking callbacks takes only a few checks. Runs
-   * on the timer thread.
-   */
+  /// Starts spare threads if callbacks are queued and none has started since the last check. Their
+  /// number doubles each time, so that a burst of blocking callbacks takes only a few checks. Runs
+  /// on the timer thread.
   private void checkForStall() {
     if (waiting.isEmpty()) {
       watchdogArmed.set(false);

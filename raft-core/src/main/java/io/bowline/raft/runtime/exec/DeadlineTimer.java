@@ -2,12 +2,10 @@ package io.bowline.raft.runtime.exec;
 
 import java.util.function.Consumer;
 
-/**
- * Runs an action on the Raft stage at the earliest requested deadline. Later deadlines are not
- * remembered, so the action must request the next one again.
- *
- * <p>Owned by the Raft stage.
- */
+/// Runs an action on the Raft stage at the earliest requested deadline. Later deadlines are not
+/// remembered, so the action must request the next one again.
+///
+/// Owned by the Raft stage.
 public final class DeadlineTimer {
   public static final long NEVER = Long.MAX_VALUE;
 
@@ -17,19 +15,17 @@ public final class DeadlineTimer {
   private long armedDeadline = NEVER;
   private Runnable cancel = () -> {};
 
-  /**
-   * Creates an unarmed timer.
-   *
-   * @param raftStage queues a task for the Raft stage, from the timer thread
-   * @param action runs on the Raft stage at the deadline
-   */
+  /// Creates an unarmed timer.
+  ///
+  /// @param raftStage queues a task for the Raft stage, from the timer thread
+  /// @param action runs on the Raft stage at the deadline
   public DeadlineTimer(NodeEnvironment environment, Consumer<Runnable> raftStage, Runnable action) {
     this.environment = environment;
     this.raftStage = raftStage;
     this.action = action;
   }
 
-  /** Arms the timer for this deadline, unless it is already armed for an earlier one. */
+  /// Arms the timer for this deadline, unless it is already armed for an earlier one.
   public void fireBy(long deadlineNanos) {
     if (deadlineNanos == NEVER || (armedDeadline != NEVER && armedDeadline - deadlineNanos <= 0)) {
       return;
@@ -51,7 +47,7 @@ public final class DeadlineTimer {
     }
   }
 
-  /** Disarms the timer. */
+  /// Disarms the timer.
   public void cancel() {
     cancel.run();
     armedDeadline = NEVER;

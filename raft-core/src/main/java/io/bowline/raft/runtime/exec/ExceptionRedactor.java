@@ -7,22 +7,20 @@ import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.util.StringJoiner;
 
-/**
- * Describes an exception from the application's code for a status, a halt reason or a refusal.
- *
- * <p>The exception's message can quote a stored key or row, and those texts reach people who may
- * not read the data. They therefore get only the classes of the exception and its causes. The
- * caller must log the exception itself.
- */
+/// Describes an exception from the application's code for a status, a halt reason or a refusal.
+///
+/// The exception's message can quote a stored key or row, and those texts reach people who may not
+/// read the data. They therefore get only the classes of the exception and its causes. The caller
+/// must log the exception itself.
 public final class ExceptionRedactor {
   private static final int MAX_CLASSES = 5;
 
-  /** Marks an exception whose message Bowline has written, and which quotes no stored data. */
+  /// Marks an exception whose message Bowline has written, and which quotes no stored data.
   public interface SafeMessage {}
 
   private ExceptionRedactor() {}
 
-  /** Returns the chain of classes, which ends at the first exception whose message is safe. */
+  /// Returns the chain of classes, which ends at the first exception whose message is safe.
   public static String redact(Throwable thrown) {
     if (hasSafeMessage(thrown)) {
       return thrown.toString();
@@ -37,10 +35,8 @@ public final class ExceptionRedactor {
     return chain.toString();
   }
 
-  /**
-   * Like {@link #redact}, for code that writes or reads a snapshot. An I/O error of the JDK keeps
-   * its message, but a parser's subclass, which quotes its input, does not.
-   */
+  /// Like [#redact], for code that writes or reads a snapshot. An I/O error of the JDK keeps its
+  /// message, but a parser's subclass, which quotes its input, does not.
   public static String redactUnlessIo(Throwable thrown) {
     boolean isIo = thrown instanceof IOException && thrown.getClass().getClassLoader() == null;
     return isIo || thrown instanceof FileSystemException ? thrown.toString() : redact(thrown);

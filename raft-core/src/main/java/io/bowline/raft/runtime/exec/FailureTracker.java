@@ -8,85 +8,81 @@ import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tracks the work of one replica whose latest attempt failed. The node's status, {@code doctor} and
- * a metric show these failures (docs/operations/health.md).
- *
- * <p>Code that retries without end calls {@link #record} after each failed attempt. It calls {@link
- * #clear} after a success, and also when the work is no longer needed, because a failure never
- * expires. The tracker does not log.
- *
- * <p>Thread-safe. While nothing fails, {@code clear} costs one volatile read.
- */
+/// Tracks the work of one replica whose latest attempt failed. The node's status, `doctor` and a
+/// metric show these failures (docs/operations/health.md).
+///
+/// Code that retries without end calls [#record] after each failed attempt. It calls [#clear] after
+/// a success, and also when the work is no longer needed, because a failure never expires. The
+/// tracker does not log.
+///
+/// Thread-safe. While nothing fails, `clear` costs one volatile read.
 public final class FailureTracker {
   private static final int MAX_FAILURES = 64;
   private static final int MAX_ERROR_LENGTH = 1_000;
   private static final int MAX_CAUSES = 4;
 
-  /** The kinds of work. Operators see the names in lower case, and the manual lists them. */
+  /// The kinds of work. Operators see the names in lower case, and the manual lists them.
   public enum Work {
-    /** Writing a snapshot. */
+    /// Writing a snapshot.
     SNAPSHOT,
-    /** Copying the database for a peer, which can keep failing while metadata snapshots succeed. */
+    /// Copying the database for a peer, which can keep failing while metadata snapshots succeed.
     PEER_SNAPSHOT,
-    /** Checking that a snapshot reads back as the state that was written. */
+    /// Checking that a snapshot reads back as the state that was written.
     SNAPSHOT_CHECK,
-    /** Sending a snapshot to a peer. */
+    /// Sending a snapshot to a peer.
     SNAPSHOT_SEND,
-    /** Storing a snapshot from the leader. */
+    /// Storing a snapshot from the leader.
     SNAPSHOT_RECEIVE,
-    /** Writing or restoring a snapshot, which has stopped making progress. */
+    /// Writing or restoring a snapshot, which has stopped making progress.
     SNAPSHOT_PROGRESS,
-    /** Keeping the snapshot that will replace a damaged database, and the log after it. */
+    /// Keeping the snapshot that will replace a damaged database, and the log after it.
     HEALING,
-    /** Writing a backup. */
+    /// Writing a backup.
     BACKUP,
-    /** Hashing the state to compare it with other replicas. */
+    /// Hashing the state to compare it with other replicas.
     COMPARISON,
-    /** Repairing a corrupt file. */
+    /// Repairing a corrupt file.
     REPAIR,
-    /** Replacing this replica's lost predecessor. */
+    /// Replacing this replica's lost predecessor.
     REPLACEMENT,
-    /** Reading autopilot's list of hosts. */
+    /// Reading autopilot's list of hosts.
     HOST_LIST,
-    /** Replacing the replicas of placed groups that this host has lost. */
+    /// Replacing the replicas of placed groups that this host has lost.
     PLACEMENT,
-    /** Reading entries to apply them. */
+    /// Reading entries to apply them.
     LOG_READ,
-    /** Freeing the disk space of compacted entries. */
+    /// Freeing the disk space of compacted entries.
     LOG_CLEANUP,
-    /** Storing what a handshake must make durable. */
+    /// Storing what a handshake must make durable.
     HANDSHAKE_WRITE,
-    /** Starting or running the leader task that is the subject. */
+    /// Starting or running the leader task that is the subject.
     LEADER_TASK,
-    /** Performing the calls of the call table that is the subject, or applying their results. */
+    /// Performing the calls of the call table that is the subject, or applying their results.
     CALL,
-    /** Firing the state machine's timers. */
+    /// Firing the state machine's timers.
     TICK,
-    /** Keeping this host's wall clock close to those of a majority of the voters. */
+    /// Keeping this host's wall clock close to those of a majority of the voters.
     CLOCK,
-    /** Finding a majority of the voters whose wall clocks agree. */
+    /// Finding a majority of the voters whose wall clocks agree.
     DATE,
-    /** Loading the transport's renewed certificates. */
+    /// Loading the transport's renewed certificates.
     CERTIFICATE_RELOAD,
-    /** Using the database's tables, which do not match the service's declaration. */
+    /// Using the database's tables, which do not match the service's declaration.
     TABLES,
-    /** Reading the state machine's database, which is corrupt. */
+    /// Reading the state machine's database, which is corrupt.
     DATABASE_READ,
-    /** Flushing or compacting the database's files in time, so that it need not delay writes. */
+    /// Flushing or compacting the database's files in time, so that it need not delay writes.
     DATABASE_MERGE
   }
 
-  /**
-   * A series of failed attempts.
-   *
-   * @param subject tells instances of the same work apart, such as a peer's ID; may be empty
-   * @param sinceNanos when the first attempt failed, on the node's clock
-   * @param lastError may come from user code, so it must be escaped for display
-   */
+  /// A series of failed attempts.
+  ///
+  /// @param subject tells instances of the same work apart, such as a peer's ID; may be empty
+  /// @param sinceNanos when the first attempt failed, on the node's clock
+  /// @param lastError may come from user code, so it must be escaped for display
   public record Failure(
       Work work, String subject, long sinceNanos, long attempts, String lastError) {
-    /** The name that operators see. */
+    /// The name that operators see.
     public String name() {
       return (work.name().toLowerCase(Locale.ROOT) + " " + subject).strip();
     }
@@ -94,7 +90,7 @@ public final class FailureTracker {
 
   private final LongSupplier clock;
 
-  /** Immutable, oldest first, and replaced under the lock. */
+  /// Immutable, oldest first, and replaced under the lock.
   private volatile List<Failure> failures = List.of();
 
   private volatile IntConsumer countListener = _ -> {};
@@ -103,28 +99,28 @@ public final class FailureTracker {
     this.clock = clock;
   }
 
-  /** Sets the listener for the number of failures. It runs on the thread that changed them. */
+  /// Sets the listener for the number of failures. It runs on the thread that changed them.
   public void onCountChanged(IntConsumer listener) {
     countListener = listener;
     publishCount();
   }
 
-  /** The current failures, oldest first. */
+  /// The current failures, oldest first.
   public List<Failure> current() {
     return failures;
   }
 
-  /** Records an attempt that threw. */
+  /// Records an attempt that threw.
   public void record(Work work, Throwable cause) {
     record(work, "", describe(cause));
   }
 
-  /** Records a failed attempt. */
+  /// Records a failed attempt.
   public void record(Work work, String error) {
     record(work, "", error);
   }
 
-  /** Records a failed attempt of one of several instances of the work. */
+  /// Records a failed attempt of one of several instances of the work.
   public void record(Work work, String subject, String error) {
     String text =
         error.length() > MAX_ERROR_LENGTH ? error.substring(0, MAX_ERROR_LENGTH) + "..." : error;
@@ -143,7 +139,7 @@ public final class FailureTracker {
     publishCount();
   }
 
-  /** Records a failed attempt, or a success if {@code error} is null. */
+  /// Records a failed attempt, or a success if `error` is null.
   public void update(Work work, @Nullable String error) {
     if (error == null) {
       clear(work);
@@ -152,12 +148,12 @@ public final class FailureTracker {
     }
   }
 
-  /** Forgets the failure of work that has no subject. */
+  /// Forgets the failure of work that has no subject.
   public void clear(Work work) {
     clear(work, "");
   }
 
-  /** Forgets the failure of one instance of the work. */
+  /// Forgets the failure of one instance of the work.
   public void clear(Work work, String subject) {
     if (failures.isEmpty() || find(work, subject) == null) {
       return;
@@ -178,10 +174,8 @@ public final class FailureTracker {
     return null;
   }
 
-  /**
-   * The listener calls user code, so it runs outside the lock. A thread that may have overwritten a
-   * newer count with its own publishes again.
-   */
+  /// The listener calls user code, so it runs outside the lock. A thread that may have overwritten
+  /// a newer count with its own publishes again.
   private void publishCount() {
     int published;
     do {
@@ -190,7 +184,7 @@ public final class FailureTracker {
     } while (published != failures.size());
   }
 
-  /** Describes an exception and its causes, even if their {@code getMessage} throws. */
+  /// Describes an exception and its causes, even if their `getMessage` throws.
   public static String describe(Throwable thrown) {
     StringBuilder text = new StringBuilder();
     Throwable _ =

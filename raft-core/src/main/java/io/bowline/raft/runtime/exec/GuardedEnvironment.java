@@ -13,13 +13,11 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
 
-/**
- * One node's view of the host's environment. It retries rejected stage tasks, runs callbacks
- * through a {@link CallbackExecutor}, catches exceptions from timers and background tasks, and
- * counts outstanding work so that shutdown can be verified.
- *
- * <p>Thread-safe; all stages share it.
- */
+/// One node's view of the host's environment. It retries rejected stage tasks, runs callbacks
+/// through a [CallbackExecutor], catches exceptions from timers and background tasks, and counts
+/// outstanding work so that shutdown can be verified.
+///
+/// Thread-safe; all stages share it.
 public final class GuardedEnvironment implements NodeEnvironment {
   private static final long RETRY_NANOS = 10_000_000L;
 
@@ -30,7 +28,7 @@ public final class GuardedEnvironment implements NodeEnvironment {
   private final AtomicInteger timers = new AtomicInteger();
   private final AtomicInteger background = new AtomicInteger();
 
-  /** Wraps the host's environment for one node. */
+  /// Wraps the host's environment for one node.
   public GuardedEnvironment(NodeEnvironment environment, GroupId group, NodeId node) {
     this.environment = environment;
     this.guard = new UserCodeGuard(environment, group, node);
@@ -45,15 +43,13 @@ public final class GuardedEnvironment implements NodeEnvironment {
     }
   }
 
-  /** Returns the helper that catches and logs exceptions from this node's calls into user code. */
+  /// Returns the helper that catches and logs exceptions from this node's calls into user code.
   public UserCodeGuard guard() {
     return guard;
   }
 
-  /**
-   * Resubmits tasks that the underlying executor rejects. A stage (event loop) schedules only one
-   * task at a time, so it would never run again if that task were lost.
-   */
+  /// Resubmits tasks that the underlying executor rejects. A stage (event loop) schedules only one
+  /// task at a time, so it would never run again if that task were lost.
   private final class RetryingExecutor implements Executor {
     private final Executor delegate;
     private final String name;
@@ -73,7 +69,7 @@ public final class GuardedEnvironment implements NodeEnvironment {
     }
   }
 
-  /** Counts background tasks and logs their exceptions. A fatal JVM error halts the node. */
+  /// Counts background tasks and logs their exceptions. A fatal JVM error halts the node.
   private final class BackgroundExecutor implements Executor {
     private final Executor delegate;
 
@@ -133,7 +129,7 @@ public final class GuardedEnvironment implements NodeEnvironment {
     return timer::cancel;
   }
 
-  /** A scheduled task that counts as outstanding until it fires or is cancelled. */
+  /// A scheduled task that counts as outstanding until it fires or is cancelled.
   private final class Timer implements Runnable {
     private final Runnable task;
     private final AtomicInteger ended = new AtomicInteger();
@@ -165,12 +161,12 @@ public final class GuardedEnvironment implements NodeEnvironment {
     }
   }
 
-  /** The number of outstanding timers and background tasks, plus one if callbacks are pending. */
+  /// The number of outstanding timers and background tasks, plus one if callbacks are pending.
   public int outstandingTasks() {
     return timers.get() + background.get() + (callbacks.isIdle() ? 0 : 1);
   }
 
-  /** Describes the outstanding work, for test failure messages. */
+  /// Describes the outstanding work, for test failure messages.
   @Override
   public String toString() {
     return timers

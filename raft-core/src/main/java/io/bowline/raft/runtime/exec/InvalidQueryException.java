@@ -1,6 +1,6 @@
 package io.bowline.raft.runtime.exec;
 
-/** Reports that a state machine cannot answer a query. The caller sees the message. */
+/// Reports that a state machine cannot answer a query. The caller sees the message.
 public final class InvalidQueryException extends UnsupportedOperationException
     implements ExceptionRedactor.SafeMessage {
   private static final long serialVersionUID = 1;

@@ -20,10 +20,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The production environment: real threads, the system's monotonic clock and the file system.
- * Thread-safe.
- */
+/// The production environment: real threads, the system's monotonic clock and the file system.
+/// Thread-safe.
 public final class RealEnvironment implements NodeEnvironment {
   private static final int RAFT_THREADS = 8;
   private static final int LOG_THREADS = 8;
@@ -33,13 +31,13 @@ public final class RealEnvironment implements NodeEnvironment {
   private static final int SPARE_CALLBACK_THREADS = 2_048;
   private static final long SPARE_KEEP_ALIVE_SECONDS = 5;
 
-  /** How long tasks submitted in one burst share a thread before another thread is added. */
+  /// How long tasks submitted in one burst share a thread before another thread is added.
   private static final long SCALE_UP_DELAY_NANOS = 2_000_000L;
 
-  /** A task that runs this long while others wait no longer counts towards its pool's size. */
+  /// A task that runs this long while others wait no longer counts towards its pool's size.
   private static final long LONG_TASK_NANOS = 250_000_000L;
 
-  /** The same limit for snapshot tasks. It is higher, because they compete for disk bandwidth. */
+  /// The same limit for snapshot tasks. It is higher, because they compete for disk bandwidth.
   private static final long LONG_STATE_TASK_NANOS = 2_000_000_000L;
 
   static {
@@ -47,7 +45,7 @@ public final class RealEnvironment implements NodeEnvironment {
     FailoverWarmup.run();
   }
 
-  /** Subtracted from {@link System#nanoTime}, which may be negative or about to wrap around. */
+  /// Subtracted from [System#nanoTime], which may be negative or about to wrap around.
   private final long originNanos = System.nanoTime();
 
   private final Map<Stage, StageExecutor> executors = new EnumMap<>(Stage.class);
@@ -59,12 +57,12 @@ public final class RealEnvironment implements NodeEnvironment {
   private final BlockedCallDetector blockedCalls =
       new BlockedCallDetector(check -> schedule(nanoTime() + TimeUnit.SECONDS.toNanos(1), check));
 
-  /** Callbacks run on {@code callbacks}, or on a thread of this environment if it is null. */
+  /// Callbacks run on `callbacks`, or on a thread of this environment if it is null.
   public RealEnvironment(String name, @Nullable Executor callbacks) {
     this(name, callbacks, new FileDisk());
   }
 
-  /** Creates an environment that uses the given disk. */
+  /// Creates an environment that uses the given disk.
   RealEnvironment(String name, @Nullable Executor callbacks, Disk disk) {
     this.callbacks = callbacks;
     this.disk = disk;
@@ -153,7 +151,7 @@ public final class RealEnvironment implements NodeEnvironment {
     return executor;
   }
 
-  /** Rejects tasks only when all {@link #SPARE_CALLBACK_THREADS} threads are busy. */
+  /// Rejects tasks only when all [#SPARE_CALLBACK_THREADS] threads are busy.
   @Override
   public Executor spareCallbackExecutor() {
     return spare;
@@ -184,7 +182,7 @@ public final class RealEnvironment implements NodeEnvironment {
     return purpose.equals("session keys") ? secure : new SplittableRandom(secure.nextLong());
   }
 
-  /** Cancels the timers, and stops the threads once queued tasks have finished. */
+  /// Cancels the timers, and stops the threads once queued tasks have finished.
   @Override
   public void close() {
     timers.close();

@@ -4,14 +4,12 @@ import io.bowline.raft.storage.snapshot.SnapshotPace;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
 
-/**
- * Limits the combined rate of a node's snapshot I/O, and aborts that I/O when the node stops.
- * Thread-safe.
- */
+/// Limits the combined rate of a node's snapshot I/O, and aborts that I/O when the node stops.
+/// Thread-safe.
 public final class SnapshotThrottle implements SnapshotPace {
   private static final long MIN_PAUSE_NANOS = 5_000_000L;
 
-  /** A shorter gap between two calls is time spent on the I/O, which counts towards the pause. */
+  /// A shorter gap between two calls is time spent on the I/O, which counts towards the pause.
   private static final long MAX_WORK_NANOS = 50_000_000L;
 
   private static final double SECOND = 1e9;
@@ -39,10 +37,8 @@ public final class SnapshotThrottle implements SnapshotPace {
     }
   }
 
-  /**
-   * Counts the bytes against the rate limit and returns how long the caller must pause. A pause
-   * under 5 ms is skipped and added to a later one.
-   */
+  /// Counts the bytes against the rate limit and returns how long the caller must pause. A pause
+  /// under 5 ms is skipped and added to a later one.
   public synchronized long pauseNanos(int bytes) {
     long now = environment.nanoTime();
     long start = now - nextFreeNanos > MAX_WORK_NANOS ? now : nextFreeNanos;
@@ -51,17 +47,17 @@ public final class SnapshotThrottle implements SnapshotPace {
     return pause < MIN_PAUSE_NANOS ? 0 : pause;
   }
 
-  /** Returns a throttle that never pauses but still aborts I/O when the node stops. */
+  /// Returns a throttle that never pauses but still aborts I/O when the node stops.
   public SnapshotPace unthrottled() {
     return _ -> requireRunning();
   }
 
-  /** For a replica that cannot serve yet. It pauses only for the host's other groups. */
+  /// For a replica that cannot serve yet. It pauses only for the host's other groups.
   public SnapshotPace forRecovery() {
     return bytes -> (hostServesOthers.getAsBoolean() ? this : unthrottled()).moved(bytes);
   }
 
-  /** Records that a snapshot task has made progress, and throws if the node is stopping. */
+  /// Records that a snapshot task has made progress, and throws if the node is stopping.
   public void requireRunning() throws IOException {
     environment.blockedCalls().onProgress();
     if (stopped) {
@@ -73,7 +69,7 @@ public final class SnapshotThrottle implements SnapshotPace {
     return stopped;
   }
 
-  /** Makes all further throttled I/O fail. */
+  /// Makes all further throttled I/O fail.
   public void stop() {
     stopped = true;
   }

@@ -14,21 +14,18 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A small pool of daemon threads for one stage, with a single FIFO queue.
- *
- * <p>A thread is started whenever queued and running tasks outnumber the threads, up to the limit.
- * A blocked task therefore delays no other task, and a single group needs only one thread. Idle
- * workers are unparked, never interrupted, because an interrupt would close the log's file channel.
- * Inside a {@link DeferredWakeups} scope, wakeups wait until the scope ends.
- *
- * <p>All groups of a host share the pool, so a few groups could occupy every thread. While tasks
- * are waiting, a periodic check therefore <em>detaches</em> each worker that is still running the
- * same task as at the previous check. A new thread takes its place, and it exits when the task
- * returns.
- *
- * <p>Thread-safe.
- */
+/// A small pool of daemon threads for one stage, with a single FIFO queue.
+///
+/// A thread is started whenever queued and running tasks outnumber the threads, up to the limit. A
+/// blocked task therefore delays no other task, and a single group needs only one thread. Idle
+/// workers are unparked, never interrupted, because an interrupt would close the log's file
+/// channel. Inside a [DeferredWakeups] scope, wakeups wait until the scope ends.
+///
+/// All groups of a host share the pool, so a few groups could occupy every thread. While tasks are
+/// waiting, a periodic check therefore *detaches* each worker that is still running the same task
+/// as at the previous check. A new thread takes its place, and it exits when the task returns.
+///
+/// Thread-safe.
 final class StageExecutor implements Executor {
   private static final GuardedLogger LOG = GuardedLogger.of(StageExecutor.class);
   private static final int MAX_THREADS = 31;
@@ -38,12 +35,12 @@ final class StageExecutor implements Executor {
   private enum TaskState {
     NONE,
     RUNNING,
-    /** The task was already running at the last check for long tasks. */
+    /// The task was already running at the last check for long tasks.
     OVERDUE,
     DETACHED
   }
 
-  /** Idle time after which a non-core thread exits. */
+  /// Idle time after which a non-core thread exits.
   private static final long KEEP_ALIVE_NANOS = 20_000_000_000L;
 
   private final String name;
@@ -54,10 +51,10 @@ final class StageExecutor implements Executor {
   private final @Nullable ScaleUpCheck scaleUp;
   private final ConcurrentLinkedQueue<Runnable> queue = new ConcurrentLinkedQueue<>();
 
-  /** The number of queued and running tasks, excluding those of detached workers. */
+  /// The number of queued and running tasks, excluding those of detached workers.
   private final AtomicInteger outstandingTasks = new AtomicInteger();
 
-  /** One bit per parked worker. The thread that clears another worker's bit must unpark it. */
+  /// One bit per parked worker. The thread that clears another worker's bit must unpark it.
   private final AtomicInteger parkedMask = new AtomicInteger();
 
   private final Object workersLock = new Object();
@@ -74,24 +71,20 @@ final class StageExecutor implements Executor {
     this(name, maxThreads, Thread::start);
   }
 
-  /** Creates a pool whose threads all exit when idle, for work that is not latency-sensitive. */
+  /// Creates a pool whose threads all exit when idle, for work that is not latency-sensitive.
   static StageExecutor withoutCoreThreads(String name, int maxThreads) {
     return new StageExecutor(name, maxThreads, Thread::start, 0, null);
   }
 
-  /**
-   * Creates a pool for tasks that are usually short. Tasks submitted in one burst (a {@link
-   * DeferredWakeups} scope) start out on a single thread, to save wakeups. {@code scheduler} runs a
-   * check after a delay, which adds a thread if tasks are still queued.
-   */
+  /// Creates a pool for tasks that are usually short. Tasks submitted in one burst (a
+  /// [DeferredWakeups] scope) start out on a single thread, to save wakeups. `scheduler` runs a
+  /// check after a delay, which adds a thread if tasks are still queued.
   static StageExecutor ofShortTasks(String name, int maxThreads, Consumer<Runnable> scheduler) {
     return new StageExecutor(name, maxThreads, Thread::start, 1, scheduler);
   }
 
-  /**
-   * Creates a pool that starts its threads through {@code start}, which throws if the process
-   * cannot create more threads.
-   */
+  /// Creates a pool that starts its threads through `start`, which throws if the process cannot
+  /// create more threads.
   StageExecutor(String name, int maxThreads, Consumer<Thread> start) {
     this(name, maxThreads, start, 1, null);
   }
@@ -127,10 +120,8 @@ final class StageExecutor implements Executor {
     }
   }
 
-  /**
-   * Runs a task that the caller is about to wait for. A worker of this pool runs the task itself,
-   * because all other workers may be waiting too.
-   */
+  /// Runs a task that the caller is about to wait for. A worker of this pool runs the task itself,
+  /// because all other workers may be waiting too.
   void executeAwaited(Runnable task) {
     if (Thread.currentThread() instanceof Worker own && own.belongsTo(this)) {
       task.run();
@@ -140,15 +131,13 @@ final class StageExecutor implements Executor {
     }
   }
 
-  /**
-   * Makes a worker run the queued tasks in one {@link DeferredWakeups} scope, so that their
-   * messages and writes leave together. Only for tasks that never block.
-   */
+  /// Makes a worker run the queued tasks in one [DeferredWakeups] scope, so that their messages and
+  /// writes leave together. Only for tasks that never block.
   void batchWakeups() {
     batchesWakeups = true;
   }
 
-  /** Enables the check for long tasks. {@code scheduler} runs each check after a delay. */
+  /// Enables the check for long tasks. `scheduler` runs each check after a delay.
   void detachLongTasks(Consumer<Runnable> scheduler) {
     longTaskScheduler = scheduler;
   }
@@ -185,9 +174,8 @@ final class StageExecutor implements Executor {
     }
   }
 
-  /**
-   * Activates one more worker, and schedules another check if tasks still outnumber active workers.
-   */
+  /// Activates one more worker, and schedules another check if tasks still outnumber active
+  /// workers.
   private final class ScaleUpCheck implements Runnable {
     private final Consumer<Runnable> scheduler;
     private final AtomicBoolean checkScheduled = new AtomicBoolean();
@@ -217,10 +205,8 @@ final class StageExecutor implements Executor {
     }
   }
 
-  /**
-   * Whether the given task is the one running on this thread. A task resubmits itself only as its
-   * last action, so this thread is about to be free to run it again.
-   */
+  /// Whether the given task is the one running on this thread. A task resubmits itself only as its
+  /// last action, so this thread is about to be free to run it again.
   @SuppressWarnings("ReferenceEquality") // compares identities
   private boolean isResubmittingItself(Runnable task) {
     return Thread.currentThread() instanceof Worker own
@@ -228,10 +214,8 @@ final class StageExecutor implements Executor {
         && own.running == task;
   }
 
-  /**
-   * Whether tasks outnumber threads and the pool may grow. Rereads the task count so that, of two
-   * concurrent submitters, the later one sees both tasks.
-   */
+  /// Whether tasks outnumber threads and the pool may grow. Rereads the task count so that, of two
+  /// concurrent submitters, the later one sees both tasks.
   private boolean needsMoreThreads() {
     int wanted = outstandingTasks.get();
     if (Thread.currentThread() instanceof Worker own && own.belongsTo(this)) {
@@ -259,7 +243,7 @@ final class StageExecutor implements Executor {
     }
   }
 
-  /** Starts another thread, if there are still too few. */
+  /// Starts another thread, if there are still too few.
   private boolean startWorker(@Nullable Runnable task) {
     synchronized (workersLock) {
       if (!needsMoreThreads()) {
@@ -292,10 +276,8 @@ final class StageExecutor implements Executor {
     LOG.warn(cause, "cannot start an additional thread for a stage", "stage", name);
   }
 
-  /**
-   * Lets the threads exit once the queue is empty. A task submitted later still runs, on a new
-   * thread.
-   */
+  /// Lets the threads exit once the queue is empty. A task submitted later still runs, on a new
+  /// thread.
   void close() {
     closed = true;
     synchronized (workersLock) {
@@ -305,12 +287,12 @@ final class StageExecutor implements Executor {
     }
   }
 
-  /** The number of queued and running tasks. */
+  /// The number of queued and running tasks.
   int outstandingTasks() {
     return outstandingTasks.get();
   }
 
-  /** The number of live threads. */
+  /// The number of live threads.
   int threads() {
     return started;
   }
@@ -329,7 +311,7 @@ final class StageExecutor implements Executor {
       threadFactory.configure(this);
     }
 
-    /** Marks the current task as overdue, or detaches this worker if the task is already marked. */
+    /// Marks the current task as overdue, or detaches this worker if the task is already marked.
     boolean tryDetach() {
       boolean detached =
           !taskState.compareAndSet(TaskState.RUNNING, TaskState.OVERDUE)
@@ -433,7 +415,7 @@ final class StageExecutor implements Executor {
       }
     }
 
-    /** Removes this worker from the pool, unless another thread has just woken it. */
+    /// Removes this worker from the pool, unless another thread has just woken it.
     private boolean tryExit() {
       int asleep = parkedMask.get();
       if ((asleep & bit) == 0 || !parkedMask.compareAndSet(asleep, asleep & ~bit)) {

@@ -1,22 +1,20 @@
 package io.bowline.raft.runtime.exec;
 
-/**
- * Reports that a batch failed in a timer, and not in the command before which the timer fired.
- * Dropping that command would not help, because the timer is in the state.
- */
+/// Reports that a batch failed in a timer, and not in the command before which the timer fired.
+/// Dropping that command would not help, because the timer is in the state.
 public final class TimerFailedException extends RuntimeException
     implements ExceptionRedactor.SafeMessage {
   private static final long serialVersionUID = 1;
 
-  /** Starts the description of a call's result, whose handler runs as a timer's does. */
+  /// Starts the description of a call's result, whose handler runs as a timer's does.
   public static final String RESULT_OF = "a result of ";
 
-  /** Creates an exception whose message starts with the description of the timer. */
+  /// Creates an exception whose message starts with the description of the timer.
   public TimerFailedException(String timer, Throwable cause) {
     super(timer + " threw " + ExceptionRedactor.redact(cause), cause);
   }
 
-  /** Returns whether the handler of a call's result has failed. */
+  /// Returns whether the handler of a call's result has failed.
   public boolean isOfResult() {
     return String.valueOf(getMessage()).startsWith(RESULT_OF);
   }

@@ -1,9 +1,7 @@
 package io.bowline.raft.runtime.exec;
 
-/**
- * Reports that a batch failed on stored data that does not decode. Dropping or rejecting the
- * command would not help, because the row stays in the state.
- */
+/// Reports that a batch failed on stored data that does not decode. Dropping or rejecting the
+/// command would not help, because the row stays in the state.
 public final class UndecodableRowException extends IllegalStateException
     implements ExceptionRedactor.SafeMessage {
   public static final String REMEDY =
@@ -12,7 +10,7 @@ public final class UndecodableRowException extends IllegalStateException
 
   private static final long serialVersionUID = 1;
 
-  /** Creates an exception for the described table, with the codec's exception as its cause. */
+  /// Creates an exception for the described table, with the codec's exception as its cause.
   public UndecodableRowException(String table, Throwable cause) {
     super(
         "a stored key or value of "

@@ -2,11 +2,9 @@ package io.bowline.raft.runtime.exec;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * A reusable one-shot timer that wakes an actor within a fixed delay. It fires at a multiple of
- * that delay, so that the timers of all groups on a host fire together unless their phases differ.
- * Thread-safe.
- */
+/// A reusable one-shot timer that wakes an actor within a fixed delay. It fires at a multiple of
+/// that delay, so that the timers of all groups on a host fire together unless their phases differ.
+/// Thread-safe.
 public final class WakeupTimer {
   private final NodeEnvironment environment;
   private final long delayNanos;
@@ -15,17 +13,13 @@ public final class WakeupTimer {
   private volatile boolean due;
   private @Nullable Runnable cancel; // null while unarmed
 
-  /**
-   * Creates a timer that is not running yet. When it fires, it marks itself as due and then calls
-   * {@code wake}.
-   */
+  /// Creates a timer that is not running yet. When it fires, it marks itself as due and then calls
+  /// `wake`.
   public WakeupTimer(NodeEnvironment environment, long delayNanos, Runnable wake) {
     this(environment, delayNanos, 0, wake);
   }
 
-  /**
-   * Creates a timer that fires at multiples of the delay plus {@code phase}, which is any number.
-   */
+  /// Creates a timer that fires at multiples of the delay plus `phase`, which is any number.
   public WakeupTimer(NodeEnvironment environment, long delayNanos, long phase, Runnable wake) {
     this.environment = environment;
     this.delayNanos = delayNanos;
@@ -33,7 +27,7 @@ public final class WakeupTimer {
     this.wake = wake;
   }
 
-  /** Starts the timer, unless it is already running, or has fired and not been reset. */
+  /// Starts the timer, unless it is already running, or has fired and not been reset.
   public synchronized void arm() {
     if (cancel == null) {
       long now = environment.nanoTime();
@@ -51,7 +45,7 @@ public final class WakeupTimer {
     return due;
   }
 
-  /** Returns whether the timer has fired and, if so, resets it so that it can be armed again. */
+  /// Returns whether the timer has fired and, if so, resets it so that it can be armed again.
   public synchronized boolean resetIfDue() {
     if (!due) {
       return false;
@@ -61,7 +55,7 @@ public final class WakeupTimer {
     return true;
   }
 
-  /** Stops the timer, and makes {@link #arm} do nothing. */
+  /// Stops the timer, and makes [#arm] do nothing.
   public synchronized void cancel() {
     if (cancel != null) {
       cancel.run();

@@ -1,4 +1,4 @@
-/** Owns the threads and timers that run the stages, and guards calls into user code. */
+/// Owns the threads and timers that run the stages, and guards calls into user code.
 @NullMarked
 package io.bowline.raft.runtime.exec;
 

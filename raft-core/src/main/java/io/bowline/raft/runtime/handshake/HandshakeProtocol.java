@@ -25,100 +25,75 @@ import java.util.OptionalLong;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Identifies the replica at the other end of each link before Raft messages may use that link
- * (identity.md rules 5, 7, 11, 12).
- *
- * <ol>
- *   <li>{@code Hello}: the dialer sends its identity and boot ID.
- *   <li>{@code Answer}: the acceptor sends its own, and the boot ID it remembers for the dialer.
- *   <li>{@code Confirm}: the dialer sends the boot ID it remembers for the acceptor.
- *   <li>{@code Confirmed}: the acceptor has admitted the link.
- * </ol>
- *
- * <p>A link is admitted once both replicas have completed the same bootstrap, each has found the
- * boot ID that the other remembers in its own history, and the peer's current boot ID is durable
- * here. A replica whose history lacks that boot ID was restored from a copy and may have forgotten
- * votes and entries. Until bootstrap completes, {@link BootstrapProtocol} decides when to send a
- * hello.
- *
- * <p>Owned by {@link HandshakeStage}. Not thread-safe.
- */
+/// Identifies the replica at the other end of each link before Raft messages may use that link
+/// (identity.md rules 5, 7, 11, 12).
+///
+/// 1. `Hello`: the dialer sends its identity and boot ID.
+/// 2. `Answer`: the acceptor sends its own, and the boot ID it remembers for the dialer.
+/// 3. `Confirm`: the dialer sends the boot ID it remembers for the acceptor.
+/// 4. `Confirmed`: the acceptor has admitted the link.
+///
+/// A link is admitted once both replicas have completed the same bootstrap, each has found the boot
+/// ID that the other remembers in its own history, and the peer's current boot ID is durable here.
+/// A replica whose history lacks that boot ID was restored from a copy and may have forgotten votes
+/// and entries. Until bootstrap completes, [BootstrapProtocol] decides when to send a hello.
+///
+/// Owned by [HandshakeStage]. Not thread-safe.
 final class HandshakeProtocol {
-  /** Receives the results of handshakes. */
+  /// Receives the results of handshakes.
   interface Listener {
-    /**
-     * Performs an action that the bootstrap protocol requested, such as writing a file or setting a
-     * timer. Requests to send handshake messages are not passed here.
-     */
+    /// Performs an action that the bootstrap protocol requested, such as writing a file or setting
+    /// a timer. Requests to send handshake messages are not passed here.
     void perform(BootstrapEffect effect);
 
-    /**
-     * Reports which replica a handshake found under this node ID. It is a member or could be added
-     * as one. {@code remote} is null if the replica is no longer reachable.
-     */
+    /// Reports which replica a handshake found under this node ID. It is a member or could be added
+    /// as one. `remote` is null if the replica is no longer reachable.
     void onIdentified(NodeId id, @Nullable ReplicaState remote);
 
-    /** A peer reports that the membership entry at this index removed this replica. */
+    /// A peer reports that the membership entry at this index removed this replica.
     void onRemoved(long index);
 
-    /**
-     * A peer reports that the group needs a higher feature or application level than this node's
-     * software supports.
-     */
+    /// A peer reports that the group needs a higher feature or application level than this node's
+    /// software supports.
     void onTooOld(NodeId witness, HandshakeMessage.TooOld message);
 
-    /**
-     * Called when a connection that this node opened has completed its handshake and can carry Raft
-     * messages.
-     */
+    /// Called when a connection that this node opened has completed its handshake and can carry
+    /// Raft messages.
     void onConnected(Peer peer, boolean forEntries);
 
-    /**
-     * A peer remembers a startup of this replica that the local data directory has no record of, so
-     * the directory was restored from a copy (identity.md rule 12).
-     */
+    /// A peer remembers a startup of this replica that the local data directory has no record of,
+    /// so the directory was restored from a copy (identity.md rule 12).
     void onRestoredCopy(Peer witness, String reason);
 
-    /** A handshake failed. The same reason may recur with every retry. */
+    /// A handshake failed. The same reason may recur with every retry.
     void onFailure(NodeId peer, String reason);
   }
 
-  /** The progress of the handshake on one link. */
+  /// The progress of the handshake on one link.
   private static final class LinkState {
     final GroupLink link;
 
-    /**
-     * The ID of the current handshake attempt, taken from the latest {@code Hello} message of the
-     * side that opened the connection.
-     */
+    /// The ID of the current handshake attempt, taken from the latest `Hello` message of the side
+    /// that opened the connection.
     long number;
 
-    /**
-     * Whether this node's latest {@code Hello} or {@code Answer} message told the peer that this
-     * node has completed the group's bootstrap.
-     */
+    /// Whether this node's latest `Hello` or `Answer` message told the peer that this node has
+    /// completed the group's bootstrap.
     boolean sentComplete;
 
-    /**
-     * Whether this node's latest {@code Hello} message told the peer that the peer is a member of
-     * the group.
-     */
+    /// Whether this node's latest `Hello` message told the peer that the peer is a member of the
+    /// group.
     boolean sentIsMember;
 
-    /** The peer's description of itself. */
+    /// The peer's description of itself.
     @Nullable ReplicaState remote;
 
-    /**
-     * The boot ID of the peer's latest startup that this node knew of, as sent to the peer in this
-     * handshake. The peer uses it to check that its own data is not an old copy.
-     */
+    /// The boot ID of the peer's latest startup that this node knew of, as sent to the peer in this
+    /// handshake. The peer uses it to check that its own data is not an old copy.
     @Nullable BootId sentBootId;
 
-    /**
-     * Whether the latest {@link Listener#onIdentified} report for the peer's node ID came from this
-     * link.
-     */
+    /// Whether the latest [Listener#onIdentified] report for the peer's node ID came from this
+    /// link.
     boolean identified;
 
     LinkState(GroupLink link) {
@@ -134,13 +109,11 @@ final class HandshakeProtocol {
   private final Listener listener;
   private final Map<GroupLink, LinkState> links = new LinkedHashMap<>();
 
-  /** The newest membership known to be committed; null until the core starts. */
+  /// The newest membership known to be committed; null until the core starts.
   private @Nullable Membership committed;
 
-  /**
-   * Creates the protocol. {@code isMember} tests whether a replica is in the latest membership,
-   * committed or not.
-   */
+  /// Creates the protocol. `isMember` tests whether a replica is in the latest membership,
+  /// committed or not.
   HandshakeProtocol(
       GroupId group,
       RaftStorage storage,
@@ -156,7 +129,7 @@ final class HandshakeProtocol {
     this.listener = listener;
   }
 
-  /** Performs the actions that the bootstrap protocol requested. */
+  /// Performs the actions that the bootstrap protocol requested.
   void perform(List<BootstrapEffect> effects) {
     for (BootstrapEffect effect : effects) {
       if (effect instanceof BootstrapEffect.SendHello hello) {
@@ -175,11 +148,9 @@ final class HandshakeProtocol {
     }
   }
 
-  /**
-   * Called when this node has completed the group's bootstrap. Starts the handshakes on the
-   * connections for log entries, which wait until then. A node that joined an existing group also
-   * resends its {@code Answer} messages, because the earlier ones described it as still joining.
-   */
+  /// Called when this node has completed the group's bootstrap. Starts the handshakes on the
+  /// connections for log entries, which wait until then. A node that joined an existing group also
+  /// resends its `Answer` messages, because the earlier ones described it as still joining.
   void onBootstrapped() {
     for (LinkState state : List.copyOf(links.values())) {
       if (state.link.isDialled() && state.link.isForEntries()) {
@@ -190,7 +161,7 @@ final class HandshakeProtocol {
     }
   }
 
-  /** Notifies joining replicas that the new membership includes them (identity.md rule 16). */
+  /// Notifies joining replicas that the new membership includes them (identity.md rule 16).
   void onMembershipChanged() {
     for (LinkState state : List.copyOf(links.values())) {
       ReplicaState known = state.remote;
@@ -203,11 +174,9 @@ final class HandshakeProtocol {
     }
   }
 
-  /**
-   * Notifies the connected replicas that this committed membership excludes them, because they were
-   * removed or their software is too old. Disconnected replicas are notified when they next
-   * connect.
-   */
+  /// Notifies the connected replicas that this committed membership excludes them, because they
+  /// were removed or their software is too old. Disconnected replicas are notified when they next
+  /// connect.
   void onMembershipCommitted(Membership membership) {
     committed = membership;
     List.copyOf(links.values()).forEach(this::dismissIfExcluded);
@@ -225,11 +194,9 @@ final class HandshakeProtocol {
     return message != null;
   }
 
-  /**
-   * Builds the rejection for a peer that was removed (identity.md rule 17) or runs too old a
-   * version, or returns null. The peer cannot learn either from the log: a removed replica receives
-   * no entries, and an old one cannot read them.
-   */
+  /// Builds the rejection for a peer that was removed (identity.md rule 17) or runs too old a
+  /// version, or returns null. The peer cannot learn either from the log: a removed replica
+  /// receives no entries, and an old one cannot read them.
   private @Nullable HandshakeMessage dismissal(
       Membership membership, ReplicaState remote, long number) {
     OptionalLong removedAt = membership.removedAt(remote.incarnation());
@@ -313,11 +280,9 @@ final class HandshakeProtocol {
 
   // ---- as the acceptor
 
-  /**
-   * Replies to a peer's {@code Hello}, the first handshake message. The reply is sent even if the
-   * peer is then rejected, because it lets the peer detect that its data directory was restored
-   * from a copy.
-   */
+  /// Replies to a peer's `Hello`, the first handshake message. The reply is sent even if the peer
+  /// is then rejected, because it lets the peer detect that its data directory was restored from a
+  /// copy.
   private void onHello(LinkState state, HandshakeMessage.Hello hello) {
     ReplicaState remote = hello.self();
     state.remote = remote;
@@ -347,7 +312,7 @@ final class HandshakeProtocol {
             group, state.number, bootstrap.state(), isKnownMember(remote), state.sentBootId));
   }
 
-  /** Repeats the handshakes that the peer answered before its bootstrap was complete. */
+  /// Repeats the handshakes that the peer answered before its bootstrap was complete.
   private void restartHandshakes(NodeId peer) {
     for (LinkState state : List.copyOf(links.values())) {
       ReplicaState known = state.remote;
@@ -418,11 +383,9 @@ final class HandshakeProtocol {
     }
   }
 
-  /**
-   * Tells the listener that the replica on this connection is reachable, or no longer is. A loss is
-   * reported only if this connection was the last to report that node ID, so closing an old
-   * connection does not hide a newer one.
-   */
+  /// Tells the listener that the replica on this connection is reachable, or no longer is. A loss
+  /// is reported only if this connection was the last to report that node ID, so closing an old
+  /// connection does not hide a newer one.
   private void setIdentified(LinkState state, boolean identified) {
     NodeId id = state.link.peer();
     if (identified || state.identified) {
@@ -434,10 +397,8 @@ final class HandshakeProtocol {
     }
   }
 
-  /**
-   * Whether the peer's answer is outdated: it says that the peer has not completed bootstrap, but a
-   * message on another connection has already shown that it has.
-   */
+  /// Whether the peer's answer is outdated: it says that the peer has not completed bootstrap, but
+  /// a message on another connection has already shown that it has.
   private boolean hasSinceBootstrapped(ReplicaState answered) {
     return !answered.founding().isComplete()
         && links.values().stream()
@@ -466,10 +427,8 @@ final class HandshakeProtocol {
 
   // ---- checks on both sides
 
-  /**
-   * Allows Raft messages on the link once the peer's boot ID, which identifies its current startup,
-   * is stored durably (identity.md rule 11).
-   */
+  /// Allows Raft messages on the link once the peer's boot ID, which identifies its current
+  /// startup, is stored durably (identity.md rule 11).
   private void admit(LinkState state, ReplicaState remote, @Nullable HandshakeMessage last) {
     long number = state.number;
     bootIds.remember(
@@ -490,11 +449,9 @@ final class HandshakeProtocol {
         });
   }
 
-  /**
-   * Returns whether the peer may store this replica's boot ID, which must be in the archive first.
-   * If not, {@code message} is handled again after the write, because other links may have changed
-   * what the checks find.
-   */
+  /// Returns whether the peer may store this replica's boot ID, which must be in the archive first.
+  /// If not, `message` is handled again after the write, because other links may have changed what
+  /// the checks find.
   private boolean archiveOwnBootId(
       LinkState state, ReplicaState remote, @Nullable BootId remembered, HandshakeMessage message) {
     return bootIds.archiveOwnBootId(
@@ -507,10 +464,8 @@ final class HandshakeProtocol {
         });
   }
 
-  /**
-   * Checks that this replica has a record of the boot ID that the peer remembers. If not, its data
-   * directory was restored from a copy, unless the records do not reach back that far.
-   */
+  /// Checks that this replica has a record of the boot ID that the peer remembers. If not, its data
+  /// directory was restored from a copy, unless the records do not reach back that far.
   private boolean verifyOwnBootId(
       LinkState state, ReplicaState remote, @Nullable BootId remembered) {
     if (remembered == null || storage.identity().holds(remembered)) {
@@ -529,7 +484,7 @@ final class HandshakeProtocol {
     return verdict == Verdict.OWN;
   }
 
-  /** Judges a boot ID that the identity's history lacks. */
+  /// Judges a boot ID that the identity's history lacks.
   private Verdict findInArchive(Incarnation peer, BootId remembered) {
     Identity self = storage.identity();
     if (!self.starts().hasForgotten(remembered)) {
@@ -539,10 +494,8 @@ final class HandshakeProtocol {
     return archive == null ? Verdict.UNKNOWN : archive.find(self.incarnation(), peer, remembered);
   }
 
-  /**
-   * Returns an error message if the peer's boot ID shows that it was restored from a copy,
-   * otherwise null (identity.md rule 12).
-   */
+  /// Returns an error message if the peer's boot ID shows that it was restored from a copy,
+  /// otherwise null (identity.md rule 12).
   private @Nullable String describeIfRestored(LinkState state, ReplicaState remote) {
     return bootIds.isStale(remote.incarnation(), remote.start())
         ? PeerDiagnostics.describeRestoredPeer(
@@ -554,10 +507,8 @@ final class HandshakeProtocol {
     callTransport(state, () -> state.link.sendHandshake(message));
   }
 
-  /**
-   * Runs a call to the transport. An exception is not propagated, and has the same effect as a
-   * handshake message lost in the network.
-   */
+  /// Runs a call to the transport. An exception is not propagated, and has the same effect as a
+  /// handshake message lost in the network.
   private void callTransport(LinkState state, Runnable call) {
     Throwable failure = UserCodeGuard.attempt(call);
     if (failure instanceof Error error && UserCodeGuard.isFatal(error)) {

@@ -39,27 +39,23 @@ import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs a node's handshakes and its bootstrap. It serializes the transport's events for {@link
- * HandshakeProtocol}, performs the file writes and timers that the protocol asks for, and posts the
- * results to the core.
- *
- * <p>This stage owns the protocol and bootstrap state. It shares the Raft stage's executor but has
- * its own queue, so the two can run concurrently.
- */
+/// Runs a node's handshakes and its bootstrap. It serializes the transport's events for
+/// [HandshakeProtocol], performs the file writes and timers that the protocol asks for, and posts
+/// the results to the core.
+///
+/// This stage owns the protocol and bootstrap state. It shares the Raft stage's executor but has
+/// its own queue, so the two can run concurrently.
 public final class HandshakeStage extends Actor implements HandshakeHandler {
   private static final long PROGRESS_LOG_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long QUIET_PROGRESS_LOG_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long WRITE_RETRY_NANOS = 200_000_000L;
   private static final int RETRIES_PER_WARNING = 300;
 
-  /** How long an unlisted replica may wait for its replacement before an operator is told. */
+  /// How long an unlisted replica may wait for its replacement before an operator is told.
   private static final int MISMATCH_ELECTION_TIMEOUTS = 5;
 
-  /**
-   * The maximum number of handshake messages from peers that may be queued. Tasks that this node
-   * queues itself do not count towards it.
-   */
+  /// The maximum number of handshake messages from peers that may be queued. Tasks that this node
+  /// queues itself do not count towards it.
   private static final int MAX_QUEUED_MESSAGES = 4096;
 
   private static final int MAX_TASKS_PER_ITERATION = 256;
@@ -82,16 +78,16 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   private final PeerBootRegistry bootIds;
   private final PeerWarningFilter warnings;
 
-  /** Cancels the pending check of each peer whose replica is not the listed one. */
+  /// Cancels the pending check of each peer whose replica is not the listed one.
   private final Map<NodeId, Runnable> mismatchTimers =
       Collections.synchronizedMap(new LinkedHashMap<>());
 
-  /** The bootstrap state whose write must be repeated, or null. */
+  /// The bootstrap state whose write must be repeated, or null.
   private @Nullable Founding unsavedState;
 
   private boolean retryScheduled;
 
-  /** Whether a write has failed since the retry timer last fired. */
+  /// Whether a write has failed since the retry timer last fired.
   private boolean hasFailedWrite;
 
   private int writeRetries;
@@ -105,12 +101,10 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
   private volatile boolean stopped;
   private volatile Runnable cancelProgressLog = () -> {};
 
-  /**
-   * Creates the stage. Nothing runs until {@link #start}.
-   *
-   * @param onBootstrapped receives the first membership once bootstrap is complete and durable
-   * @param onRemoved receives the index at which, according to a peer, this replica was removed
-   */
+  /// Creates the stage. Nothing runs until [#start].
+  ///
+  /// @param onBootstrapped receives the first membership once bootstrap is complete and durable
+  /// @param onRemoved receives the index at which, according to a peer, this replica was removed
   public HandshakeStage(
       GroupId group,
       CoreConfig config,
@@ -149,10 +143,8 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
             group, storage, bootstrap, bootIds, peers::isMember, new ResultHandler());
   }
 
-  /**
-   * Builds the input that tells the core which replica is reachable under a node ID, or that none
-   * is.
-   */
+  /// Builds the input that tells the core which replica is reachable under a node ID, or that none
+  /// is.
   public static Input replicaInput(NodeId id, @Nullable ReplicaState replica) {
     return new Input.ReplicaIdentified(
         id,
@@ -183,7 +175,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     tasks.clear();
   }
 
-  /** Permits the creation of a bootstrap record, until the returned action runs, once. */
+  /// Permits the creation of a bootstrap record, until the returned action runs, once.
   public Runnable permitBootstrap() {
     post(() -> {
       protocol.perform(bootstrap.onPermissionGranted());
@@ -254,10 +246,8 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     }
   }
 
-  /**
-   * Like {@link #post}, but runs an idle stage on a network thread that is delivering a batch. The
-   * replies of all groups in that batch then leave in one message.
-   */
+  /// Like [#post], but runs an idle stage on a network thread that is delivering a batch. The
+  /// replies of all groups in that batch then leave in one message.
   private void postInline(Runnable task) {
     if (!environment.allowsInlineExecution() || !DeferredWakeups.isActive()) {
       post(task);
@@ -302,7 +292,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     }
   }
 
-  /** Logs which members the bootstrap is waiting for, now and then once a minute. */
+  /// Logs which members the bootstrap is waiting for, now and then once a minute.
   private void logBootstrapProgress() {
     if (stopped || bootstrap.isComplete()) {
       return;
@@ -377,10 +367,8 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
         cause);
   }
 
-  /**
-   * Durably marks the data directory so that it can never be opened again, and then halts the node.
-   * Runs on a background thread.
-   */
+  /// Durably marks the data directory so that it can never be opened again, and then halts the
+  /// node. Runs on a background thread.
   private void fenceAndHalt(String reason) {
     try {
       storage.fence(reason);
@@ -390,17 +378,15 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     }
   }
 
-  /**
-   * Logs a failed handshake, unless the same reason was just logged for this peer. A rejected peer
-   * retries every few seconds and would flood the log.
-   */
+  /// Logs a failed handshake, unless the same reason was just logged for this peer. A rejected peer
+  /// retries every few seconds and would flood the log.
   private void reportFailure(NodeId peer, String reason) {
     if (diagnostics.recordFailure(peer, reason)) {
       log.warn(null, reason, "peer", peer);
     }
   }
 
-  /** Handles a rejection by the peer. The transport reopens the link later. */
+  /// Handles a rejection by the peer. The transport reopens the link later.
   private void onRefused(GroupLink link, String reason) {
     NodeId peer = link.peer();
     // During a quiet start, the warning that there is no leader gives the reason.
@@ -431,7 +417,7 @@ public final class HandshakeStage extends Actor implements HandshakeHandler {
     }
   }
 
-  /** Warns that a peer runs an unlisted replica, unless the peer is having it replaced. */
+  /// Warns that a peer runs an unlisted replica, unless the peer is having it replaced.
   private void checkMismatch(NodeId id) {
     mismatchTimers.remove(id);
     String mismatch = describeMismatch(id);

@@ -15,15 +15,13 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Remembers the latest boot ID of each peer. A peer that later presents an older or conflicting one
- * was restored from a copy of its data (identity.md rules 11, 12).
- *
- * <p>A boot ID is made durable before any Raft message from that run of the peer is accepted. This
- * includes non-members, because a log entry can make them members at any time.
- *
- * <p>Owned by the handshake stage.
- */
+/// Remembers the latest boot ID of each peer. A peer that later presents an older or conflicting
+/// one was restored from a copy of its data (identity.md rules 11, 12).
+///
+/// A boot ID is made durable before any Raft message from that run of the peer is accepted. This
+/// includes non-members, because a log entry can make them members at any time.
+///
+/// Owned by the handshake stage.
 final class PeerBootRegistry {
   private final RaftStorage storage;
   private final Executor background;
@@ -32,18 +30,17 @@ final class PeerBootRegistry {
   private final BiConsumer<String, StorageException> onWriteFailed;
   private final Map<Incarnation, BootId> durable;
 
-  /** Writes that failed for lack of disk space or file descriptors, oldest first. */
+  /// Writes that failed for lack of disk space or file descriptors, oldest first.
   private final List<Runnable> retries = new ArrayList<>();
 
-  /**
-   * Loads the stored boot IDs.
-   *
-   * @param background runs the file writes
-   * @param handshakeStage queues a task for the handshake stage
-   * @param isMember tests, on any thread, whether a replica is in the effective membership; members
-   *     are never evicted
-   * @param onWriteFailed receives the file name and cause of a failed write, on the handshake stage
-   */
+  /// Loads the stored boot IDs.
+  ///
+  /// @param background runs the file writes
+  /// @param handshakeStage queues a task for the handshake stage
+  /// @param isMember tests, on any thread, whether a replica is in the effective membership;
+  ///   members are never evicted
+  /// @param onWriteFailed receives the file name and cause of a failed write, on the handshake
+  ///   stage
   PeerBootRegistry(
       RaftStorage storage,
       Executor background,
@@ -58,7 +55,7 @@ final class PeerBootRegistry {
     this.durable = new LinkedHashMap<>(storage.remembered());
   }
 
-  /** The latest boot ID seen from the replica, or null. */
+  /// The latest boot ID seen from the replica, or null.
   @Nullable BootId latest(Incarnation replica) {
     // When several groups share one log, the storage keeps a single record of each peer's latest
     // startup for all of them. Prefer that record, because another group may have updated it.
@@ -66,10 +63,8 @@ final class PeerBootRegistry {
     return shared != null ? shared : durable.get(replica);
   }
 
-  /**
-   * Whether the peer's boot ID is older than the last one seen from it or conflicts with that one.
-   * If so, the peer's data directory was restored from a copy.
-   */
+  /// Whether the peer's boot ID is older than the last one seen from it or conflicts with that one.
+  /// If so, the peer's data directory was restored from a copy.
   boolean isStale(Incarnation replica, BootId bootId) {
     BootId known = latest(replica);
     return known != null
@@ -77,10 +72,8 @@ final class PeerBootRegistry {
             || (bootId.counter() == known.counter() && !bootId.equals(known)));
   }
 
-  /**
-   * Stores the boot ID that identifies a peer's current startup. Runs {@code onDurable} once it is
-   * on disk, unless the peer has restarted again by then.
-   */
+  /// Stores the boot ID that identifies a peer's current startup. Runs `onDurable` once it is on
+  /// disk, unless the peer has restarted again by then.
   void remember(Incarnation replica, BootId bootId, Runnable onDurable) {
     if (bootId.equals(durable.get(replica))) {
       onDurable.run();
@@ -89,10 +82,8 @@ final class PeerBootRegistry {
     }
   }
 
-  /**
-   * Archives this replica's current boot ID as one that the peer may store. Returns true if that is
-   * durable already. Otherwise {@code retry} runs after the write.
-   */
+  /// Archives this replica's current boot ID as one that the peer may store. Returns true if that
+  /// is durable already. Otherwise `retry` runs after the write.
   boolean archiveOwnBootId(Incarnation peer, @Nullable BootId remembered, Runnable retry) {
     BootArchive archive = storage.bootArchive();
     if (archive == null || archive.add(storage.identity().incarnation(), peer, remembered)) {
@@ -109,7 +100,7 @@ final class PeerBootRegistry {
     return false;
   }
 
-  /** Repeats the writes that failed with a retryable error. */
+  /// Repeats the writes that failed with a retryable error.
   void retryFailedWrites() {
     List<Runnable> due = List.copyOf(retries);
     retries.clear();

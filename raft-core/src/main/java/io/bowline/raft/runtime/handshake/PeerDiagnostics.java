@@ -14,35 +14,29 @@ import java.util.Map;
 import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Explains to operators why a peer is unusable. Records which replica answers for each node ID and
- * the latest handshake failures.
- *
- * <p>Written by the handshake stage and read from any thread, under this object's lock.
- */
+/// Explains to operators why a peer is unusable. Records which replica answers for each node ID and
+/// the latest handshake failures.
+///
+/// Written by the handshake stage and read from any thread, under this object's lock.
 public final class PeerDiagnostics {
-  /**
-   * The maximum number of peers whose handshake failures are remembered; the oldest are dropped.
-   * The limit is needed because whoever connects can claim any node ID.
-   */
+  /// The maximum number of peers whose handshake failures are remembered; the oldest are dropped.
+  /// The limit is needed because whoever connects can claim any node ID.
   static final int MAX_FAILED_PEERS = 4 * Membership.MAX_MEMBERS;
 
-  /** A copy's first start looks like a restart, so it makes the original appear outdated. */
+  /// A copy's first start looks like a restart, so it makes the original appear outdated.
   private static final String RESTORED_COPY =
       ": it is a restored copy, or it is the original and a copy of it was started elsewhere. "
           + "Stop any copy, and keep both directories; see docs/operations/copies.md";
 
-  /**
-   * The last two reasons why a handshake with a peer failed, kept to avoid logging repeats. One
-   * would not suffice, because two reasons alternate when both sides reject the handshake.
-   */
+  /// The last two reasons why a handshake with a peer failed, kept to avoid logging repeats. One
+  /// would not suffice, because two reasons alternate when both sides reject the handshake.
   private record RecentFailures(String latest, @Nullable String previous) {}
 
   private final SequencedMap<NodeId, RecentFailures> failures = new LinkedHashMap<>();
   private final SequencedMap<NodeId, String> lastFailures = new LinkedHashMap<>();
   private final Map<NodeId, Incarnation> answering = new LinkedHashMap<>();
 
-  /** Records a handshake failure, and returns whether it differs from the last two. */
+  /// Records a handshake failure, and returns whether it differs from the last two.
   synchronized boolean recordFailure(NodeId peer, String reason) {
     recordUnreportedFailure(peer, reason);
     RecentFailures before = failures.get(peer);
@@ -56,10 +50,8 @@ public final class PeerDiagnostics {
     return before == null || !reason.equals(before.previous());
   }
 
-  /**
-   * Records a failure for status reports only, so that {@link #recordFailure} still takes it for
-   * new. Returns whether it differs from the last one.
-   */
+  /// Records a failure for status reports only, so that [#recordFailure] still takes it for new.
+  /// Returns whether it differs from the last one.
   synchronized boolean recordUnreportedFailure(NodeId peer, String reason) {
     String before = lastFailures.put(peer, reason);
     if (lastFailures.size() > MAX_FAILED_PEERS) {
@@ -77,10 +69,8 @@ public final class PeerDiagnostics {
     lastFailures.remove(peer);
   }
 
-  /**
-   * Records which replica is connected under a node ID, or null if none is. Returns whether that
-   * replica is new for the ID.
-   */
+  /// Records which replica is connected under a node ID, or null if none is. Returns whether that
+  /// replica is new for the ID.
   synchronized boolean recordReplica(NodeId id, @Nullable Incarnation incarnation) {
     if (incarnation == null) {
       answering.remove(id);
@@ -89,10 +79,8 @@ public final class PeerDiagnostics {
     return !incarnation.equals(answering.put(id, incarnation));
   }
 
-  /**
-   * Returns a warning if the node connected under a member's ID has a different data directory than
-   * the membership lists, otherwise null.
-   */
+  /// Returns a warning if the node connected under a member's ID has a different data directory
+  /// than the membership lists, otherwise null.
   synchronized @Nullable String describeMismatch(NodeId id, Membership membership) {
     Incarnation actual = answering.get(id);
     Member member = membership.member(id);
@@ -109,7 +97,7 @@ public final class PeerDiagnostics {
         + member.incarnation();
   }
 
-  /** Describes the connection to each voter other than {@code self}. */
+  /// Describes the connection to each voter other than `self`.
   public synchronized List<String> describeVoters(NodeId self, Membership membership) {
     return membership.members().stream()
         .filter(member -> member.role().votes() && !member.id().equals(self))
@@ -130,10 +118,8 @@ public final class PeerDiagnostics {
         + (failure == null ? "" : " (" + failure + ")");
   }
 
-  /**
-   * Builds the error for a peer that was restored from a copy: its boot ID cannot follow the one
-   * last seen from it.
-   */
+  /// Builds the error for a peer that was restored from a copy: its boot ID cannot follow the one
+  /// last seen from it.
   static String describeRestoredPeer(NodeId peer, ReplicaState remote, @Nullable BootId seen) {
     return "node "
         + peer
@@ -146,10 +132,8 @@ public final class PeerDiagnostics {
         + RESTORED_COPY;
   }
 
-  /**
-   * Builds the error for a local data directory that was restored from a copy: it has no record of
-   * a startup that a peer remembers.
-   */
+  /// Builds the error for a local data directory that was restored from a copy: it has no record of
+  /// a startup that a peer remembers.
   static String describeRestoredSelf(
       NodeId peer, ReplicaState remote, BootId remembered, BootId now) {
     return peer
@@ -163,7 +147,7 @@ public final class PeerDiagnostics {
         + RESTORED_COPY;
   }
 
-  /** Builds the error for a start that a peer remembers, and that is older than all records. */
+  /// Builds the error for a start that a peer remembers, and that is older than all records.
   static String describeForgottenBoot(NodeId peer, Identity self, BootId remembered) {
     return peer
         + " remembers start "

@@ -6,18 +6,16 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
 
-/**
- * Tells a peer's problems from the side effects of routine operations. A peer refuses a group for a
- * while when it creates, destroys or reopens that group, and runs an unlisted replica while it
- * rebuilds. Neither needs an operator.
- *
- * <p>Thread-safe.
- */
+/// Tells a peer's problems from the side effects of routine operations. A peer refuses a group for
+/// a while when it creates, destroys or reopens that group, and runs an unlisted replica while it
+/// rebuilds. Neither needs an operator.
+///
+/// Thread-safe.
 final class PeerWarningFilter {
-  /** How long refusals must continue. A pause of this length starts the count again. */
+  /// How long refusals must continue. A pause of this length starts the count again.
   private static final long LASTING_REFUSAL_NANOS = 30_000_000_000L;
 
-  /** A host that rebuilds sends a query at least once a second. */
+  /// A host that rebuilds sends a query at least once a second.
   private static final long REBUILD_SILENCE_NANOS = 5_000_000_000L;
 
   private record Refusals(long firstNanos, long lastNanos) {}
@@ -30,7 +28,7 @@ final class PeerWarningFilter {
     this.clock = clock;
   }
 
-  /** Records a refusal, which the transport repeats, and returns whether to warn of it. */
+  /// Records a refusal, which the transport repeats, and returns whether to warn of it.
   synchronized boolean onRefused(GroupLink link) {
     long now = clock.getAsLong();
     Refusals before = refusals.get(link);

@@ -1,4 +1,4 @@
-/** Owns the handshake that verifies the identity of a peer before Raft messages flow. */
+/// Owns the handshake that verifies the identity of a peer before Raft messages flow.
 @NullMarked
 package io.bowline.raft.runtime.handshake;
 

@@ -5,7 +5,7 @@ import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.storage.RaftStorage;
 import org.jspecify.annotations.Nullable;
 
-/** Reads committed entries from the tail cache, or from storage on a cache miss. Thread-safe. */
+/// Reads committed entries from the tail cache, or from storage on a cache miss. Thread-safe.
 public final class CommittedEntryReader {
   private final TailCache tail;
   private final RaftStorage storage;
@@ -15,13 +15,11 @@ public final class CommittedEntryReader {
     this.storage = storage;
   }
 
-  /**
-   * Returns at least one committed entry from {@code first} up to {@code last}, or null if the log
-   * no longer contains {@code first}.
-   *
-   * @param maxBytes the size limit, exceeded only if the first entry alone is larger
-   * @throws StorageException if the entries cannot be read
-   */
+  /// Returns at least one committed entry from `first` up to `last`, or null if the log no longer
+  /// contains `first`.
+  ///
+  /// @param maxBytes the size limit, exceeded only if the first entry alone is larger
+  /// @throws StorageException if the entries cannot be read
   public @Nullable EntryBatch next(long first, long last, long maxBytes) throws StorageException {
     EntryBatch cached = tail.read(first, last, maxBytes);
     if (cached != null) {

@@ -8,19 +8,15 @@ import io.bowline.raft.runtime.request.Proposal;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Encodes a leader's new entries. Each entry is encoded once, and the same bytes are replicated,
- * stored and applied.
- */
+/// Encodes a leader's new entries. Each entry is encoded once, and the same bytes are replicated,
+/// stored and applied.
 public final class EntryEncoder {
   private static final long MAX_ARRAY_BYTES = 256 << 10;
 
   private EntryEncoder() {}
 
-  /**
-   * Encodes proposals. A large batch is split across arrays to avoid humongous allocations in the
-   * garbage collector.
-   */
+  /// Encodes proposals. A large batch is split across arrays to avoid humongous allocations in the
+  /// garbage collector.
   public static EntryBatch encode(List<? extends Proposal> proposals, EntryId first, long time) {
     List<EntryBatch> parts = new ArrayList<>(1);
     int from = 0;
@@ -52,7 +48,7 @@ public final class EntryEncoder {
     return builder.build();
   }
 
-  /** Encodes a no-op or membership entry. */
+  /// Encodes a no-op or membership entry.
   public static EntryBatch encode(Effect.AppendOwn append) {
     byte[] payload = append.membership() == null ? new byte[0] : append.membership().encode();
     EntryType type = append.membership() == null ? EntryType.NO_OP : EntryType.MEMBERSHIP;

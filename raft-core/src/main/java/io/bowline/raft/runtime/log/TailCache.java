@@ -9,16 +9,14 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Caches the newest log entries in the batches in which they were appended.
- *
- * <p>Entries that are not yet durable are never evicted. Durable entries stay, within the size
- * limit, until the apply stage and all peers have read them. Only a small amount is kept beyond
- * that, for retransmissions, because retained entries add garbage collection work. A reader that
- * falls behind the cache reads from storage and retains nothing until it catches up.
- *
- * <p>Shared by the Raft and apply stages, under this object's lock.
- */
+/// Caches the newest log entries in the batches in which they were appended.
+///
+/// Entries that are not yet durable are never evicted. Durable entries stay, within the size limit,
+/// until the apply stage and all peers have read them. Only a small amount is kept beyond that, for
+/// retransmissions, because retained entries add garbage collection work. A reader that falls
+/// behind the cache reads from storage and retains nothing until it catches up.
+///
+/// Shared by the Raft and apply stages, under this object's lock.
 public final class TailCache {
   private static final long MAX_CONSUMED_BYTES = 4 << 20;
 
@@ -28,7 +26,7 @@ public final class TailCache {
   private Readers readers = new Readers();
   private @Nullable CacheBudget budget;
 
-  /** A ring buffer of {@code size} batches with contiguous indexes, starting at {@code head}. */
+  /// A ring buffer of `size` batches with contiguous indexes, starting at `head`.
   private @Nullable EntryBatch[] ring = new EntryBatch[64];
 
   private int head;
@@ -37,7 +35,7 @@ public final class TailCache {
   private long durableIndex;
   private long appliedIndex;
 
-  /** Last index and bytes of each batch that is not durable, oldest first. */
+  /// Last index and bytes of each batch that is not durable, oldest first.
   private final ArrayDeque<long[]> undurable = new ArrayDeque<>();
 
   private long undurableBytes;
@@ -51,14 +49,13 @@ public final class TailCache {
     this.maxConsumedBytes = maxConsumedBytes;
   }
 
-  /** Limits this cache to its part of the cache memory that all groups on the host share. */
+  /// Limits this cache to its part of the cache memory that all groups on the host share.
   public synchronized void setBudget(CacheBudget host) {
     budget = host;
   }
 
-  /**
-   * Appends the batch, replacing any entries at or after its first index (Raft paper, section 5.3).
-   */
+  /// Appends the batch, replacing any entries at or after its first index (Raft paper, section
+  /// 5.3).
   public synchronized void append(EntryBatch batch) {
     truncateFrom(batch.firstIndex());
     if (size > 0 && get(size - 1).lastIndex() + 1 != batch.firstIndex()) {
@@ -75,7 +72,7 @@ public final class TailCache {
     evict();
   }
 
-  /** Records that entries up to this index can be read from storage and may be evicted. */
+  /// Records that entries up to this index can be read from storage and may be evicted.
   public synchronized void setDurableIndex(long index) {
     durableIndex = index;
     for (long[] next = undurable.peek();
@@ -86,20 +83,18 @@ public final class TailCache {
     evict();
   }
 
-  /** Records that the apply stage no longer needs entries up to this index. */
+  /// Records that the apply stage no longer needs entries up to this index.
   public synchronized void setAppliedIndex(long index) {
     appliedIndex = index;
     evict();
   }
 
-  /**
-   * Tracks the last index that the leader has sent to each peer, so that the cache keeps the
-   * entries that are still to be sent.
-   */
+  /// Tracks the last index that the leader has sent to each peer, so that the cache keeps the
+  /// entries that are still to be sent.
   public final class Readers {
     private final Map<Peer, Long> nextIndexes = new LinkedHashMap<>();
 
-    /** Records that the peer has been sent all entries up to this index. */
+    /// Records that the peer has been sent all entries up to this index.
     public void onSent(Peer peer, long index) {
       synchronized (TailCache.this) {
         nextIndexes.put(peer, index + 1);
@@ -107,10 +102,8 @@ public final class TailCache {
     }
   }
 
-  /**
-   * Forgets which entries were sent to each peer, and returns a new, empty tracker. Called when the
-   * node's Raft role changes.
-   */
+  /// Forgets which entries were sent to each peer, and returns a new, empty tracker. Called when
+  /// the node's Raft role changes.
   public synchronized Readers resetReaders() {
     readers = new Readers();
     return readers;
@@ -156,10 +149,8 @@ public final class TailCache {
     }
   }
 
-  /**
-   * Whether the oldest cached batch contains the next entry to apply or the next entry to send to
-   * some peer.
-   */
+  /// Whether the oldest cached batch contains the next entry to apply or the next entry to send to
+  /// some peer.
   private boolean isNeeded(EntryBatch oldest) {
     if (isInBatch(appliedIndex + 1, oldest)) {
       return true;
@@ -176,7 +167,7 @@ public final class TailCache {
     return next >= oldest.firstIndex() && next <= oldest.lastIndex();
   }
 
-  /** Empties the cache, when a snapshot replaces the log or the node quiesces. */
+  /// Empties the cache, when a snapshot replaces the log or the node quiesces.
   public synchronized void reset() {
     clear();
     undurable.clear();
@@ -208,10 +199,8 @@ public final class TailCache {
     return batch;
   }
 
-  /**
-   * Entries {@code first} to at most {@code last} that fit into {@code maxBytes}, but at least one;
-   * null if {@code first} is not in memory.
-   */
+  /// Entries `first` to at most `last` that fit into `maxBytes`, but at least one; null if `first`
+  /// is not in memory.
   public synchronized @Nullable EntryBatch read(long first, long last, long maxBytes) {
     if (size == 0 || first < get(0).firstIndex() || first > get(size - 1).lastIndex()) {
       return null;
@@ -253,14 +242,13 @@ public final class TailCache {
     return low;
   }
 
-  /**
-   * The size of the entries that are not durable yet, which stay in memory regardless of the limit.
-   */
+  /// The size of the entries that are not durable yet, which stay in memory regardless of the
+  /// limit.
   public synchronized long undurableBytes() {
     return undurableBytes;
   }
 
-  /** The size up to which durable entries stay cached until they are applied. */
+  /// The size up to which durable entries stay cached until they are applied.
   public synchronized long capacity() {
     return budget == null ? maxDurableBytes : Math.min(maxDurableBytes, budget.bytesPerGroup());
   }

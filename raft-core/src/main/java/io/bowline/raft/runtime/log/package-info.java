@@ -1,4 +1,4 @@
-/** Owns the log stage, which writes entries, term and vote, and the cache of recent entries. */
+/// Owns the log stage, which writes entries, term and vote, and the cache of recent entries.
 @NullMarked
 package io.bowline.raft.runtime.log;
 

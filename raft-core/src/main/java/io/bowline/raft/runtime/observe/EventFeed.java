@@ -9,10 +9,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Delivers a node's events to its subscribers, in order, on the callback executor. A slow
- * subscriber loses its oldest events and receives a {@code MISSED} event instead. Thread-safe.
- */
+/// Delivers a node's events to its subscribers, in order, on the callback executor. A slow
+/// subscriber loses its oldest events and receives a `MISSED` event instead. Thread-safe.
 public final class EventFeed {
   private static final int MAX_QUEUED_EVENTS = 1_024;
 
@@ -23,7 +21,7 @@ public final class EventFeed {
     this.environment = environment;
   }
 
-  /** Subscribes to future events, and returns an action that unsubscribes. */
+  /// Subscribes to future events, and returns an action that unsubscribes.
   public Runnable subscribe(Consumer<RaftEvent> listener) {
     Subscriber subscriber = new Subscriber(listener);
     subscribers.add(subscriber);

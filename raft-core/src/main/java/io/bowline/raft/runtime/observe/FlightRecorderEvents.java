@@ -12,11 +12,9 @@ import jdk.jfr.StackTrace;
 import jdk.jfr.Threshold;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Defines the JDK Flight Recorder events. The event classes are loaded only once the recorder is
- * initialized, because loading them would start it in every process, and a runtime image may lack
- * {@code jdk.jfr}.
- */
+/// Defines the JDK Flight Recorder events. The event classes are loaded only once the recorder is
+/// initialized, because loading them would start it in every process, and a runtime image may lack
+/// `jdk.jfr`.
 final class FlightRecorderEvents {
   private static final boolean JFR_AVAILABLE = ModuleLayer.boot().findModule("jdk.jfr").isPresent();
 
@@ -28,10 +26,8 @@ final class FlightRecorderEvents {
         : TimedEvent.NONE;
   }
 
-  /**
-   * Creates the flight recorder events. It is a separate class because the JVM loads the event
-   * classes when it verifies this code, and that must not happen until the recorder is in use.
-   */
+  /// Creates the flight recorder events. It is a separate class because the JVM loads the event
+  /// classes when it verifies this code, and that must not happen until the recorder is in use.
   private static final class EventFactory {
     static TimedEvent start(TimedEvent.Kind kind, NodeLogContext context) {
       NodeEvent event =
@@ -51,7 +47,7 @@ final class FlightRecorderEvents {
     }
   }
 
-  /** The fields common to all events. */
+  /// The fields common to all events.
   @Category("Bowline")
   @StackTrace(false)
   abstract static class NodeEvent extends Event implements TimedEvent {

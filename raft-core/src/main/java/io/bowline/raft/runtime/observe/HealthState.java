@@ -4,15 +4,13 @@ import io.bowline.raft.runtime.exec.DeadlineTimer;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Decides whether a node is serving its group, from its leader, disk and apply progress. Callers
- * supply the observations and the time. See docs/operations/health.md for how quickly each problem
- * is detected.
- *
- * <p>Owned by the Raft stage.
- */
+/// Decides whether a node is serving its group, from its leader, disk and apply progress. Callers
+/// supply the observations and the time. See docs/operations/health.md for how quickly each problem
+/// is detected.
+///
+/// Owned by the Raft stage.
 public final class HealthState {
-  /** The reasons for not serving, in order of precedence. Their names are a stable interface. */
+  /// The reasons for not serving, in order of precedence. Their names are a stable interface.
   public enum Problem {
     ENDED("the node was closed or has halted"),
     REMOVED("the node was removed from its group"),
@@ -52,7 +50,7 @@ public final class HealthState {
     }
   }
 
-  /** Tracks how long a stage has had pending work without making progress. */
+  /// Tracks how long a stage has had pending work without making progress.
   private static final class StallDetector {
     private boolean pending;
     private long position;
@@ -87,105 +85,97 @@ public final class HealthState {
   private boolean replacing;
   private boolean hostUnready;
 
-  /**
-   * Creates the health state. A log write or the state machine counts as stalled after {@code
-   * stallTimeoutNanos} without progress, which is one election timeout.
-   */
+  /// Creates the health state. A log write or the state machine counts as stalled after
+  /// `stallTimeoutNanos` without progress, which is one election timeout.
   public HealthState(long stallTimeoutNanos) {
     this.stallTimeoutNanos = stallTimeoutNanos;
   }
 
-  /** Records that the node was closed or has halted. */
+  /// Records that the node was closed or has halted.
   public void onStopped() {
     stopped = true;
   }
 
-  /** Records that this replica was removed from the group (identity.md rule 17). */
+  /// Records that this replica was removed from the group (identity.md rule 17).
   public void onRemoved() {
     removed = true;
   }
 
-  /** Records whether this replica is outvoted (protocol.md rule 45). */
+  /// Records whether this replica is outvoted (protocol.md rule 45).
   public void setOutvoted(boolean active) {
     outvoted = active;
   }
 
-  /** Records whether a separate group of the same name keeps this one from serving. */
+  /// Records whether a separate group of the same name keeps this one from serving.
   public void setSeparateGroup(boolean active) {
     separateGroup = active;
   }
 
-  /** Records whether a leader is known, which may be this node. */
+  /// Records whether a leader is known, which may be this node.
   public void setLeaderKnown(boolean known) {
     knowsLeader = known;
   }
 
-  /** Whether the node is still in the group and knows no leader. */
+  /// Whether the node is still in the group and knows no leader.
   public boolean lacksLeader() {
     return !knowsLeader && !removed;
   }
 
-  /**
-   * Records whether a leader's message conflicts with locally committed entries (durability.md rule
-   * P4).
-   */
+  /// Records whether a leader's message conflicts with locally committed entries (durability.md
+  /// rule P4).
   public void setContradicted(boolean active) {
     contradicted = active;
   }
 
-  /** Records whether the disk has free space for the log. */
+  /// Records whether the disk has free space for the log.
   public void setDiskSpaceAvailable(boolean available) {
     full = !available;
   }
 
-  /**
-   * Records whether a log write is in progress, to detect a stalled disk. A changed {@code number}
-   * shows that the disk is making progress. The write may take one stall timeout for each of its
-   * {@code fsyncs}.
-   */
+  /// Records whether a log write is in progress, to detect a stalled disk. A changed `number` shows
+  /// that the disk is making progress. The write may take one stall timeout for each of its
+  /// `fsyncs`.
   public void recordWriteProgress(boolean inProgress, long number, int fsyncs, long nowNanos) {
     disk.update(inProgress, number, nowNanos + fsyncs * stallTimeoutNanos);
   }
 
-  /**
-   * Records whether the apply stage is running or has work. Any finished iteration is progress,
-   * whether it applied entries, answered reads or captured a snapshot.
-   */
+  /// Records whether the apply stage is running or has work. Any finished iteration is progress,
+  /// whether it applied entries, answered reads or captured a snapshot.
   public void recordApplyProgress(boolean isBusy, long iterations, long nowNanos) {
     apply.update(isBusy, iterations, nowNanos + stallTimeoutNanos);
   }
 
-  /** Records whether the entries that were committed at startup have been applied. */
+  /// Records whether the entries that were committed at startup have been applied.
   public void setCaughtUp(boolean applied) {
     caughtUp = applied;
   }
 
-  /** Records whether the state machine can no longer apply commands at the group's level. */
+  /// Records whether the state machine can no longer apply commands at the group's level.
   public void setLevelTooOld(boolean active) {
     levelTooOld = active;
   }
 
-  /** Records whether an earlier replica with this node's ID still counts toward the quorum. */
+  /// Records whether an earlier replica with this node's ID still counts toward the quorum.
   public void setReplacing(boolean active) {
     replacing = active;
   }
 
-  /** Records whether a placed group may lack the vote of this node's host. */
+  /// Records whether a placed group may lack the vote of this node's host.
   public void setHostUnready(boolean active) {
     hostUnready = active;
   }
 
-  /** Whether the apply stage is stuck, even if another problem takes precedence. */
+  /// Whether the apply stage is stuck, even if another problem takes precedence.
   public boolean isApplyStuck(long nowNanos) {
     return apply.isStuck(nowNanos);
   }
 
-  /** Records whether this node is a leader whose entries do not commit. */
+  /// Records whether this node is a leader whose entries do not commit.
   public void setCommitStalled(boolean stalled) {
     commitStalled = stalled;
   }
 
-  /** Why the node is not serving, or null if it is. */
+  /// Why the node is not serving, or null if it is.
   public @Nullable Problem problem(long nowNanos) {
     if (stopped) {
       return Problem.ENDED;
@@ -229,7 +219,7 @@ public final class HealthState {
     return hostUnready ? Problem.PLACED_GROUPS : null;
   }
 
-  /** The next time at which a stall could be detected, or {@link DeadlineTimer#NEVER}. */
+  /// The next time at which a stall could be detected, or [DeadlineTimer#NEVER].
   public long nextCheckNanos(long nowNanos) {
     return Math.min(stallDeadline(disk, nowNanos), stallDeadline(apply, nowNanos));
   }

@@ -9,38 +9,36 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Defines every metric of a node (docs/operations/metrics.md) and forwards its values to the user's
- * sink. Stages report once per batch, never per entry. If the sink throws, that value is lost and
- * the stage continues.
- *
- * <p>Thread-safe; every stage calls it. Its only mutable state is {@code commandCounts}, which is
- * synchronized.
- */
+/// Defines every metric of a node (docs/operations/metrics.md) and forwards its values to the
+/// user's sink. Stages report once per batch, never per entry. If the sink throws, that value is
+/// lost and the stage continues.
+///
+/// Thread-safe; every stage calls it. Its only mutable state is `commandCounts`, which is
+/// synchronized.
 public final class NodeMetrics {
-  /** The runtime's view of the user's metrics sink. */
+  /// The runtime's view of the user's metrics sink.
   public interface Sink {
-    /** Sets a gauge. */
+    /// Sets a gauge.
     void set(String name, long value);
 
-    /** Sets a gauge that is tagged with a peer. */
+    /// Sets a gauge that is tagged with a peer.
     void set(String name, NodeId peer, long value);
 
-    /** Unregisters the gauges that are tagged with a peer. */
+    /// Unregisters the gauges that are tagged with a peer.
     default void remove(NodeId peer) {}
 
-    /** Increments a counter. */
+    /// Increments a counter.
     void add(String name, long delta);
 
-    /** Increments a tagged counter. */
+    /// Increments a tagged counter.
     default void add(String name, String tag, String value, long delta) {
       add(name, delta);
     }
 
-    /** Records a duration. */
+    /// Records a duration.
     void time(String name, long nanos);
 
-    /** Called once, after the node has stopped. */
+    /// Called once, after the node has stopped.
     default void close() {}
   }
 
@@ -72,22 +70,20 @@ public final class NodeMetrics {
           "failed",
           "bowline.commands.failed.total");
 
-  /** The database's last count for each key of the form {@code OUTCOME/COMMAND}. */
+  /// The database's last count for each key of the form `OUTCOME/COMMAND`.
   private final Map<String, Long> commandCounts = Collections.synchronizedMap(new TreeMap<>());
 
   private final @Nullable Sink sink;
   private final UserCodeGuard guard;
 
-  /**
-   * Creates the node's metrics. If {@code sink} is null, metric values are discarded and only JDK
-   * Flight Recorder events are emitted.
-   */
+  /// Creates the node's metrics. If `sink` is null, metric values are discarded and only JDK Flight
+  /// Recorder events are emitted.
   public NodeMetrics(@Nullable Sink sink, UserCodeGuard guard) {
     this.sink = sink;
     this.guard = guard;
   }
 
-  /** Publishes zeros at startup, because an alert cannot fire on a series that does not exist. */
+  /// Publishes zeros at startup, because an alert cannot fire on a series that does not exist.
   public void initialize() {
     set(LEADER_KNOWN, 0);
     set(LEADING, 0);
@@ -106,7 +102,7 @@ public final class NodeMetrics {
     }
   }
 
-  /** Starts a flight recorder event. */
+  /// Starts a flight recorder event.
   public TimedEvent begin(TimedEvent.Kind kind) {
     return FlightRecorderEvents.begin(kind, guard.logContext());
   }
@@ -117,7 +113,7 @@ public final class NodeMetrics {
     }
   }
 
-  /** Sets the gauges of a database, whose keys omit the first two parts of each name. */
+  /// Sets the gauges of a database, whose keys omit the first two parts of each name.
   public void setDatabaseGauges(Map<String, Long> values) {
     for (String name : DATABASE_GAUGES) {
       Long value = values.get(name.split("\\.", 3)[2]);
@@ -139,9 +135,7 @@ public final class NodeMetrics {
     }
   }
 
-  /**
-   * Both are gauges, because a loss at startup precedes the first scrape, and shows no increase.
-   */
+  /// Both are gauges, because a loss at startup precedes the first scrape, and shows no increase.
   public void setDatabaseLosses(int count, long lastEpochSeconds) {
     set("bowline.database.losses", count);
     set("bowline.database.loss.timestamp", lastEpochSeconds);
@@ -248,7 +242,7 @@ public final class NodeMetrics {
     set("bowline.peer.joining", peer, joining ? 1 : 0);
   }
 
-  /** Unregisters all gauges of a former member. */
+  /// Unregisters all gauges of a former member.
   void removePeer(NodeId peer) {
     if (sink != null) {
       guard.call(SOURCE, () -> sink.remove(peer));
@@ -285,10 +279,8 @@ public final class NodeMetrics {
     time("bowline.apply.seconds", nanos);
   }
 
-  /**
-   * Counts the commands that were applied, and those that were skipped because they were duplicates
-   * or their client session had expired or was over its limits.
-   */
+  /// Counts the commands that were applied, and those that were skipped because they were
+  /// duplicates or their client session had expired or was over its limits.
   public void countCommands(long applied, int duplicates, int expired, int overBounds) {
     add("bowline.apply.commands.total", applied);
     addIfNonZero(VERDICTS, "verdict", "duplicate", duplicates);
@@ -332,7 +324,7 @@ public final class NodeMetrics {
     add(READ_ERRORS, 1);
   }
 
-  /** Counts a repair that is blocked or slow as failing work; {@code obstacle} describes it. */
+  /// Counts a repair that is blocked or slow as failing work; `obstacle` describes it.
   public void setCorruptFiles(int files, @Nullable String obstacle) {
     guard.failures().update(Work.REPAIR, obstacle);
     set("bowline.scrub.corrupt.files", files);

@@ -23,15 +23,13 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Publishes a node's state changes to the log, the metrics, event subscribers, the user's listener
- * and the transport, and keeps the latest values for status queries.
- *
- * <p>Updated by the Raft stage, except where a method says otherwise. Each field has a single
- * writer, and the accessors may be called from any thread.
- */
+/// Publishes a node's state changes to the log, the metrics, event subscribers, the user's listener
+/// and the transport, and keeps the latest values for status queries.
+///
+/// Updated by the Raft stage, except where a method says otherwise. Each field has a single writer,
+/// and the accessors may be called from any thread.
 public final class NodeObserver {
-  /** The number and the sum of the sampled latencies from append to commit. */
+  /// The number and the sum of the sampled latencies from append to commit.
   public record CommitTimes(long count, long nanos) {}
 
   private final GroupId group;
@@ -50,7 +48,7 @@ public final class NodeObserver {
   private volatile long quiescencePeriod;
   private volatile int sessionCount;
 
-  /** The flight recorder event that lasts while no leader is known. */
+  /// The flight recorder event that lasts while no leader is known.
   private TimedEvent election = TimedEvent.NONE;
 
   private long lastTermWithLeader;
@@ -79,40 +77,36 @@ public final class NodeObserver {
 
   // ---- status
 
-  /** The node's event stream. */
+  /// The node's event stream.
   public EventFeed events() {
     return feed;
   }
 
-  /**
-   * Returns 0 while the node is active. While it is quiescent (idle, without heartbeats), returns
-   * how many times it has become so, which lets a caller detect that it was active between two
-   * calls.
-   */
+  /// Returns 0 while the node is active. While it is quiescent (idle, without heartbeats), returns
+  /// how many times it has become so, which lets a caller detect that it was active between two
+  /// calls.
   public long quiescencePeriod() {
     return quiescencePeriod;
   }
 
-  /** The number of open sessions as of the last applied entry. */
+  /// The number of open sessions as of the last applied entry.
   public int sessionCount() {
     return sessionCount;
   }
 
-  /** Why the node is not serving, or null if it is. */
+  /// Why the node is not serving, or null if it is.
   public HealthState.@Nullable Problem problem() {
     return problem;
   }
 
-  /** Describes the {@link #problem}, or returns null if there is none. */
+  /// Describes the [#problem], or returns null if there is none.
   public @Nullable String notServingReason() {
     HealthState.Problem current = problem;
     return current == null ? null : current.description();
   }
 
-  /**
-   * Whether the node would serve if its host's placed groups were ignored. An outvoted replica
-   * counts too, because its group has its vote, and nothing may replace it automatically.
-   */
+  /// Whether the node would serve if its host's placed groups were ignored. An outvoted replica
+  /// counts too, because its group has its vote, and nothing may replace it automatically.
   public boolean isReplicaHealthy() {
     HealthState.Problem current = problem;
     return current == null
@@ -120,22 +114,22 @@ public final class NodeObserver {
         || current == HealthState.Problem.OUTVOTED;
   }
 
-  /** Commit latency, sampled once per replication round while this node leads. */
+  /// Commit latency, sampled once per replication round while this node leads.
   public CommitTimes commitTimes() {
     return commitTimes;
   }
 
-  /** Queries the file system for free space; {@link Long#MAX_VALUE} if it is unknown. */
+  /// Queries the file system for free space; [Long#MAX_VALUE] if it is unknown.
   public long usableBytes() {
     return storage.usableBytes();
   }
 
-  /** This replica's incarnation (the ID of its data directory). */
+  /// This replica's incarnation (the ID of its data directory).
   public Incarnation incarnation() {
     return storage.identity().incarnation();
   }
 
-  /** The highest application level (version of the user's commands) that this process supports. */
+  /// The highest application level (version of the user's commands) that this process supports.
   public int applicationLevel() {
     return applicationLevel;
   }
@@ -148,7 +142,7 @@ public final class NodeObserver {
     quiescencePeriod = period;
   }
 
-  /** Records the number of open client sessions. Called by the apply stage. */
+  /// Records the number of open client sessions. Called by the apply stage.
   public void setSessionCount(int count) {
     sessionCount = count;
   }
@@ -161,11 +155,9 @@ public final class NodeObserver {
 
   // ---- startup and shutdown
 
-  /**
-   * Reports that the group's bootstrap has completed. Called by the handshake stage.
-   *
-   * @param given this node's own list, whose addresses bootstrap does not compare
-   */
+  /// Reports that the group's bootstrap has completed. Called by the handshake stage.
+  ///
+  /// @param given this node's own list, whose addresses bootstrap does not compare
   public void onBootstrapped(Membership initial, Membership given) {
     log.routine("group bootstrap is complete on this node", "founding", FoundingId.of(initial));
     Incarnation self = storage.identity().incarnation();
@@ -185,10 +177,8 @@ public final class NodeObserver {
     }
   }
 
-  /**
-   * Reports the core's initial state. Called by the thread that creates the core, before the Raft
-   * stage steps it.
-   */
+  /// Reports the core's initial state. Called by the thread that creates the core, before the Raft
+  /// stage steps it.
   public void onCoreStarted(CoreStatus core) {
     RecoveryReport recovery = storage.report();
     long compacted = storage.log().before().index();
@@ -213,10 +203,8 @@ public final class NodeObserver {
     listener.membershipChanged(core.effective());
   }
 
-  /**
-   * Reports that the node has stopped; from now on it appears as a follower without a leader.
-   * {@code haltReason} describes the failure, or is null after a normal close.
-   */
+  /// Reports that the node has stopped; from now on it appears as a follower without a leader.
+  /// `haltReason` describes the failure, or is null after a normal close.
   public void onStopped(@Nullable String haltReason, @Nullable Throwable cause, long lastApplied) {
     if (haltReason != null) {
       metrics.setHalted(true);
@@ -231,7 +219,7 @@ public final class NodeObserver {
 
   // ---- leadership
 
-  /** Reports a change of role, term or known leader. */
+  /// Reports a change of role, term or known leader.
   public void onRoleChanged(Effect.RoleChanged change, @Nullable String leaderAddress) {
     LeaderView before = view;
     view = new LeaderView(change.role(), change.term(), change.leader(), leaderAddress);
@@ -282,7 +270,7 @@ public final class NodeObserver {
     feed.publish(RaftEvent.Kind.LEADERSHIP, "starting leadership transfer: " + reason);
   }
 
-  /** Warns that no leader is known. {@code voters} describes the connection to each other voter. */
+  /// Warns that no leader is known. `voters` describes the connection to each other voter.
   public void onLeaderless(long seconds, List<String> voters, boolean isVoter) {
     List<String> details = new ArrayList<>(voters);
     if (!isVoter) {
@@ -307,7 +295,7 @@ public final class NodeObserver {
         "index " + index + ": " + String.join(", ", membership.describe()));
   }
 
-  /** Reports the removal. This node's view of the group is frozen now, so it is withdrawn. */
+  /// Reports the removal. This node's view of the group is frozen now, so it is withdrawn.
   public void onRemoved(long index) {
     removed = true;
     metrics.setMemberCount(0);
@@ -324,11 +312,9 @@ public final class NodeObserver {
 
   // ---- health
 
-  /**
-   * Asks the transport to close the connections to a peer that sent an invalid message or stopped
-   * responding. Groups share those connections, so they stay open if the peer is silent only in
-   * this group and still responds in others.
-   */
+  /// Asks the transport to close the connections to a peer that sent an invalid message or stopped
+  /// responding. Groups share those connections, so they stay open if the peer is silent only in
+  /// this group and still responds in others.
   public void resetStreams(Effect.Reset reset) {
     Peer peer = reset.peer();
     guard.call(
@@ -349,7 +335,7 @@ public final class NodeObserver {
         });
   }
 
-  /** Reports a message that contradicts entries committed on this node (durability.md rule P4). */
+  /// Reports a message that contradicts entries committed on this node (durability.md rule P4).
   public void onContradiction(String reason) {
     log.error(
         null,
@@ -364,14 +350,14 @@ public final class NodeObserver {
             + "space is freed");
   }
 
-  /** Called by the apply stage when only a leader's snapshot can restore the state machine. */
+  /// Called by the apply stage when only a leader's snapshot can restore the state machine.
   public void onStateLost() {
     warn(
         "the log cannot rebuild the state, and no local snapshot can either; waiting for a snapshot "
             + "from the leader");
   }
 
-  /** Reports that a follower's disk has gone back in time. */
+  /// Reports that a follower's disk has gone back in time.
   public void onEntriesLost(Effect.EntriesLost loss) {
     String text =
         loss.peer().id()
@@ -385,7 +371,7 @@ public final class NodeObserver {
     feed.publish(RaftEvent.Kind.DISK, text);
   }
 
-  /** Warns that a new replica will apply old commands with the current code. */
+  /// Warns that a new replica will apply old commands with the current code.
   public void onMinSnapshotIndexDropped(Effect.MinSnapshotIndexDropped dropped) {
     warn(
         "a fresh snapshot cannot be written or sent to "
@@ -394,7 +380,7 @@ public final class NodeObserver {
             + " --compare-state");
   }
 
-  /** Warns that a link may be too slow for the largest commands. */
+  /// Warns that a link may be too slow for the largest commands.
   public void onSlowEntry(Effect.SlowEntry slow) {
     warn(
         slow.to().id()
@@ -404,7 +390,7 @@ public final class NodeObserver {
             + " or raise electionTimeout");
   }
 
-  /** Reports why the node is not serving, or with null that it is serving. */
+  /// Reports why the node is not serving, or with null that it is serving.
   public void onHealthChanged(HealthState.@Nullable Problem current) {
     if (current != null) {
       logProblem(current);

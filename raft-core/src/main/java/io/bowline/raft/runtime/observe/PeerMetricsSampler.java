@@ -11,13 +11,11 @@ import java.util.Set;
 import java.util.function.LongUnaryOperator;
 import java.util.function.Supplier;
 
-/**
- * Publishes a leader's per-peer replication metrics at most four times a second, because building
- * the core's status can cost more than a loop iteration. When replication to a peer stops, its
- * metrics are reset to zero so that no stale lag remains. Those of a former member are removed.
- *
- * <p>Owned by the Raft stage.
- */
+/// Publishes a leader's per-peer replication metrics at most four times a second, because building
+/// the core's status can cost more than a loop iteration. When replication to a peer stops, its
+/// metrics are reset to zero so that no stale lag remains. Those of a former member are removed.
+///
+/// Owned by the Raft stage.
 public final class PeerMetricsSampler {
   private static final long SAMPLE_INTERVAL_NANOS = 250_000_000;
 
@@ -26,25 +24,23 @@ public final class PeerMetricsSampler {
   private Set<NodeId> publishedPeers = Set.of();
   private Set<NodeId> joiningPeers = Set.of();
 
-  /** The peers that have been up to date at some time during this leadership. */
+  /// The peers that have been up to date at some time during this leadership.
   private final Set<Peer> caughtUp = new LinkedHashSet<>();
 
-  /** The peers that have gauges, including those that were reset to zero. */
+  /// The peers that have gauges, including those that were reset to zero.
   private final Set<NodeId> registeredPeers = new LinkedHashSet<>();
 
   private boolean hasSampled;
   private long lastSampleNanos;
 
-  /**
-   * Creates the sampler. {@code bytesFrom} returns the size of the log from a given index onwards,
-   * which gives a peer's lag in bytes.
-   */
+  /// Creates the sampler. `bytesFrom` returns the size of the log from a given index onwards, which
+  /// gives a peer's lag in bytes.
   public PeerMetricsSampler(NodeMetrics metrics, LongUnaryOperator bytesFrom) {
     this.bytesFrom = bytesFrom;
     this.metrics = metrics;
   }
 
-  /** Samples the metrics if the interval has elapsed. Called after each loop iteration. */
+  /// Samples the metrics if the interval has elapsed. Called after each loop iteration.
   public void sampleIfDue(long now, Supplier<CoreStatus> core) {
     if (!hasSampled || now - lastSampleNanos >= SAMPLE_INTERVAL_NANOS) {
       hasSampled = true;
@@ -53,7 +49,7 @@ public final class PeerMetricsSampler {
     }
   }
 
-  /** Publishes which peers are new learners, whose lag is expected and must raise no alert. */
+  /// Publishes which peers are new learners, whose lag is expected and must raise no alert.
   private void publishJoining(CoreStatus core) {
     caughtUp.retainAll(core.peers().stream().map(CoreStatus.Replication::to).toList());
     Set<NodeId> joining = new LinkedHashSet<>();

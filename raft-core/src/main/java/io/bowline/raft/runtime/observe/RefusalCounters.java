@@ -14,13 +14,11 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Counts refused requests by reason. Any thread may count; the Raft stage publishes the metrics.
- */
+/// Counts refused requests by reason. Any thread may count; the Raft stage publishes the metrics.
 public final class RefusalCounters {
   private static final List<Class<?>> KINDS = List.of(Refusal.class.getPermittedSubclasses());
 
-  /** The metric tag for each refusal type, such as {@code not_leader}. */
+  /// The metric tag for each refusal type, such as `not_leader`.
   private static final List<String> REASONS =
       KINDS.stream()
           .map(kind ->
@@ -29,7 +27,7 @@ public final class RefusalCounters {
 
   private static final long EVENT_INTERVAL_NANOS = 1_000_000_000L;
 
-  /** The number of refusals for one reason since startup, and the most recent one. */
+  /// The number of refusals for one reason since startup, and the most recent one.
   public record Total(String reason, long count, Refusal last) {}
 
   private final AtomicLongArray counts = new AtomicLongArray(KINDS.size());
@@ -48,7 +46,7 @@ public final class RefusalCounters {
     this.clock = clock;
   }
 
-  /** Counts one refusal. */
+  /// Counts one refusal.
   public void count(Refusal refusal) {
     int kind = KINDS.indexOf(refusal.getClass());
     last.lazySet(kind, refusal);
@@ -56,7 +54,7 @@ public final class RefusalCounters {
     dirty = true;
   }
 
-  /** Returns the total for each reason that has occurred. */
+  /// Returns the total for each reason that has occurred.
   public List<Total> totals() {
     List<Total> totals = new ArrayList<>();
     for (int kind = 0; kind < KINDS.size(); kind++) {
@@ -68,7 +66,7 @@ public final class RefusalCounters {
     return totals;
   }
 
-  /** Publishes the refusals counted since the last call. Called once per loop iteration. */
+  /// Publishes the refusals counted since the last call. Called once per loop iteration.
   public void publishMetrics(NodeMetrics metrics) {
     if (dirty) {
       dirty = false;

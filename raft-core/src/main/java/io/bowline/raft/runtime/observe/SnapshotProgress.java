@@ -16,21 +16,17 @@ import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tracks a node's newest snapshot and its snapshot operations in progress, for status queries. Logs
- * the progress of long operations every ten seconds. Thread-safe.
- */
+/// Tracks a node's newest snapshot and its snapshot operations in progress, for status queries.
+/// Logs the progress of long operations every ten seconds. Thread-safe.
 public final class SnapshotProgress {
 
   private static final long LOG_INTERVAL_NANOS = 10_000_000_000L;
 
-  /**
-   * Describes the node's newest snapshot. {@code tookNanos} is how long it took to create, or 0 if
-   * this process did not create it.
-   */
+  /// Describes the node's newest snapshot. `tookNanos` is how long it took to create, or 0 if this
+  /// process did not create it.
   public record Newest(long index, long bytes, long atNanos, long tookNanos) {}
 
-  /** One snapshot operation, which is listed as in progress until {@link #end}. */
+  /// One snapshot operation, which is listed as in progress until [#end].
   public final class Operation {
     private final Kind kind;
     private final @Nullable NodeId peer;
@@ -39,7 +35,7 @@ public final class SnapshotProgress {
     private volatile long done; // written by one thread at a time
     private long lastLoggedBytes;
 
-    /** Whether the shared timer was already running at the start, and so first fires too early. */
+    /// Whether the shared timer was already running at the start, and so first fires too early.
     private volatile boolean skipsNextLog;
 
     private volatile boolean isStalled;
@@ -51,10 +47,8 @@ public final class SnapshotProgress {
       this.total = total;
     }
 
-    /**
-     * Wraps an I/O throttle so that the bytes passing through it count as this operation's
-     * progress.
-     */
+    /// Wraps an I/O throttle so that the bytes passing through it count as this operation's
+    /// progress.
     public SnapshotPace tracking(SnapshotPace next) {
       return bytes -> {
         long sum = done + bytes;
@@ -63,13 +57,13 @@ public final class SnapshotProgress {
       };
     }
 
-    /** Counts from zero again, for a second pass over a file whose size is now known. */
+    /// Counts from zero again, for a second pass over a file whose size is now known.
     public void restart(long totalBytes) {
       done = 0;
       total = totalBytes;
     }
 
-    /** Sets the number of bytes transferred. The operation ends when it reaches the total. */
+    /// Sets the number of bytes transferred. The operation ends when it reaches the total.
     public void setTransferredBytes(long bytes) {
       done = bytes;
       if (bytes < total) {
@@ -80,7 +74,7 @@ public final class SnapshotProgress {
       }
     }
 
-    /** The file's size if it is known, and otherwise the bytes so far. */
+    /// The file's size if it is known, and otherwise the bytes so far.
     public long size() {
       return total == 0 ? done : total;
     }
@@ -140,7 +134,7 @@ public final class SnapshotProgress {
     this.events = events;
   }
 
-  /** Starts tracking an operation. {@code total} is its size in bytes, or 0 if unknown. */
+  /// Starts tracking an operation. `total` is its size in bytes, or 0 if unknown.
   public synchronized Operation begin(Kind kind, @Nullable NodeId peer, long index, long total) {
     Operation begun = new Operation(kind, peer, index, total);
     begun.skipsNextLog = logScheduled;
@@ -149,12 +143,12 @@ public final class SnapshotProgress {
     return begun;
   }
 
-  /** Whether a snapshot is being written. */
+  /// Whether a snapshot is being written.
   public boolean isTaking() {
     return operations.stream().anyMatch(operation -> operation.kind == Kind.TAKING);
   }
 
-  /** The size so far of the snapshot that is being written, or 0. */
+  /// The size so far of the snapshot that is being written, or 0.
   public long takingBytes() {
     return operations.stream()
         .filter(operation -> operation.kind == Kind.TAKING)
@@ -186,7 +180,7 @@ public final class SnapshotProgress {
     scheduleLog();
   }
 
-  /** Records the newest usable snapshot on disk. An index of 0 means that there is none. */
+  /// Records the newest usable snapshot on disk. An index of 0 means that there is none.
   public synchronized void setNewest(long index, long bytes) {
     Newest known = newest;
     if (index == 0) {
@@ -212,27 +206,27 @@ public final class SnapshotProgress {
     feed.accept(RaftEvent.Kind.SNAPSHOT, "restored at index " + index + ", " + bytes + " bytes");
   }
 
-  /** The newest snapshot; null if there is none. */
+  /// The newest snapshot; null if there is none.
   public @Nullable Newest newest() {
     return newest;
   }
 
-  /** Records the estimated size of a full snapshot of a state machine that can sync. */
+  /// Records the estimated size of a full snapshot of a state machine that can sync.
   public void setDatabaseBytes(long bytes) {
     databaseBytes = OptionalLong.of(bytes);
   }
 
-  /** The last value given to {@link #setDatabaseBytes}, if any. */
+  /// The last value given to [#setDatabaseBytes], if any.
   public OptionalLong databaseBytes() {
     return databaseBytes;
   }
 
-  /** The operations in progress. */
+  /// The operations in progress.
   public List<SnapshotWork> inProgress() {
     return operations.stream().map(Operation::status).toList();
   }
 
-  /** Stops logging progress. */
+  /// Stops logging progress.
   public synchronized void stop() {
     stopped = true;
     cancel.run();

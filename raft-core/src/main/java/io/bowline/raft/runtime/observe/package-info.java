@@ -1,4 +1,4 @@
-/** Owns the metrics, events and health state of a node. */
+/// Owns the metrics, events and health state of a node.
 @NullMarked
 package io.bowline.raft.runtime.observe;
 

@@ -6,19 +6,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 
-/**
- * Holds messages such as votes and acknowledgements until the write that they depend on is durable
- * (durability.md rule O4).
- *
- * <p>Held messages from an earlier term are dropped. If one fsync releases several successful
- * append replies with the same peer, term and replication ID, only the last is sent, because it
- * implies the others.
- *
- * <p>Peers keep sending requests while the disk hangs, so only the newest few messages of each type
- * are held per peer and write. Raft tolerates the loss of the others.
- *
- * <p>Owned by the Raft stage.
- */
+/// Holds messages such as votes and acknowledgements until the write that they depend on is durable
+/// (durability.md rule O4).
+///
+/// Held messages from an earlier term are dropped. If one fsync releases several successful append
+/// replies with the same peer, term and replication ID, only the last is sent, because it implies
+/// the others.
+///
+/// Peers keep sending requests while the disk hangs, so only the newest few messages of each type
+/// are held per peer and write. Raft tolerates the loss of the others.
+///
+/// Owned by the Raft stage.
 final class DeferredSends {
   static final int MAX_SIMILAR_MESSAGES = 8;
 
@@ -27,7 +25,7 @@ final class DeferredSends {
   private long durableWrite;
   private long term;
 
-  /** The highest write that any message has waited for. */
+  /// The highest write that any message has waited for.
   private long lastAwaitedWrite;
 
   DeferredSends(Consumer<Effect.Send> out) {
@@ -64,10 +62,8 @@ final class DeferredSends {
     term = current;
   }
 
-  /**
-   * Records that all log writes up to this sequence number are durable, and sends the messages that
-   * were waiting for them.
-   */
+  /// Records that all log writes up to this sequence number are durable, and sends the messages
+  /// that were waiting for them.
   void onDurable(long write) {
     durableWrite = Math.max(durableWrite, write);
     if (held.isEmpty()) {
@@ -106,7 +102,7 @@ final class DeferredSends {
     return false;
   }
 
-  /** Discards all held messages. */
+  /// Discards all held messages.
   void clear() {
     held.clear();
   }

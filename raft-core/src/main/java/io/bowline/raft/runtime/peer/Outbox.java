@@ -19,17 +19,13 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Sends messages to peers, each after the write that it depends on is durable. Entries come from
- * the tail cache or, for a lagging peer, from storage.
- *
- * <p>Owned by the Raft stage. Storage reads run on the background executor.
- */
+/// Sends messages to peers, each after the write that it depends on is durable. Entries come from
+/// the tail cache or, for a lagging peer, from storage.
+///
+/// Owned by the Raft stage. Storage reads run on the background executor.
 public final class Outbox {
-  /**
-   * The term in which this node is the leader (0 if it is not), and the last index sent to each
-   * peer. Replaced on each role change.
-   */
+  /// The term in which this node is the leader (0 if it is not), and the last index sent to each
+  /// peer. Replaced on each role change.
   private record Leadership(long term, TailCache.Readers readers) {}
 
   private final GroupId group;
@@ -44,10 +40,8 @@ public final class Outbox {
       new DeferredSends(send -> transmit(send.to(), send.message()));
   private Leadership leadership;
 
-  /**
-   * Creates the outbox. Background threads use {@code raftStage} to pass the results of disk reads
-   * back to the node's event loop.
-   */
+  /// Creates the outbox. Background threads use `raftStage` to pass the results of disk reads back
+  /// to the node's event loop.
   public Outbox(
       GroupId group,
       NodeId self,
@@ -67,7 +61,7 @@ public final class Outbox {
     this.leadership = new Leadership(0, tail.resetReaders());
   }
 
-  /** Resets the leader state after a change of role, term or leader. */
+  /// Resets the leader state after a change of role, term or leader.
   public void roleChanged(Effect.RoleChanged change) {
     long term = change.role() == NodeRole.LEADER ? change.term() : 0;
     leadership = new Leadership(term, tail.resetReaders());
@@ -83,29 +77,23 @@ public final class Outbox {
     deferred.send(send);
   }
 
-  /**
-   * Records the term that is being written to disk. Messages from earlier terms that are still
-   * waiting for a write will be dropped instead of sent (durability.md rule O4).
-   */
+  /// Records the term that is being written to disk. Messages from earlier terms that are still
+  /// waiting for a write will be dropped instead of sent (durability.md rule O4).
   public void term(long current) {
     deferred.setTerm(current);
   }
 
-  /**
-   * Sends the messages that were held until the log writes up to this sequence number became
-   * durable.
-   */
+  /// Sends the messages that were held until the log writes up to this sequence number became
+  /// durable.
   public void onDurable(long write) {
     deferred.onDurable(write);
   }
 
   // ---- entries
 
-  /**
-   * Sends the requested entries to a peer if they are cached, and returns the input that reports
-   * the result to the Raft core. Otherwise starts reading them from disk in the background and
-   * returns null.
-   */
+  /// Sends the requested entries to a peer if they are cached, and returns the input that reports
+  /// the result to the Raft core. Otherwise starts reading them from disk in the background and
+  /// returns null.
   public @Nullable Input send(Effect.SendEntries request) {
     EntryBatch batch = tail.read(request.firstIndex(), Long.MAX_VALUE, request.maxBytes());
     if (batch != null) {
@@ -121,10 +109,8 @@ public final class Outbox {
     }
   }
 
-  /**
-   * Reads entries in the background. Always posts a result, because replication to the peer waits
-   * for it.
-   */
+  /// Reads entries in the background. Always posts a result, because replication to the peer waits
+  /// for it.
   private void readFromStorage(Effect.SendEntries request) {
     ReplicationIoResult result = new ReplicationIoResult.CoreInput(sendFailed(request));
     try {
@@ -140,15 +126,13 @@ public final class Outbox {
     }
   }
 
-  /**
-   * Whether this node still leads the request's term. If so, the entries that were read are still
-   * valid, because a leader never overwrites its log.
-   */
+  /// Whether this node still leads the request's term. If so, the entries that were read are still
+  /// valid, because a leader never overwrites its log.
   public boolean isCurrent(Effect.SendEntries request) {
     return request.term() == leadership.term();
   }
 
-  /** Sends the batch and returns the result for the core. A null batch counts as a failed send. */
+  /// Sends the batch and returns the result for the core. A null batch counts as a failed send.
   public Input send(Effect.SendEntries request, @Nullable EntryBatch batch) {
     if (batch != null) {
       Message message =
@@ -163,10 +147,8 @@ public final class Outbox {
     return sendFailed(request);
   }
 
-  /**
-   * Sends a snapshot chunk and returns the result for the core, or null if this node no longer
-   * leads that term.
-   */
+  /// Sends a snapshot chunk and returns the result for the core, or null if this node no longer
+  /// leads that term.
   public @Nullable Input send(ReplicationIoResult.ChunkRead chunkRead) {
     Effect.SendSnapshot request = chunkRead.request();
     Message.SnapshotChunk chunk = chunkRead.chunk();
@@ -184,7 +166,7 @@ public final class Outbox {
     return new Input.SendFailed(request.to(), request.replication());
   }
 
-  /** Sends a message, treating an exception from the transport as a failed send. */
+  /// Sends a message, treating an exception from the transport as a failed send.
   private boolean transmit(Peer to, Message message) {
     try {
       return transport.send(group, to, message);
@@ -194,7 +176,7 @@ public final class Outbox {
     }
   }
 
-  /** Discards the messages that are waiting for a write. */
+  /// Discards the messages that are waiting for a write.
   public void stop() {
     deferred.clear();
   }

@@ -22,35 +22,31 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads snapshot chunks for a leader to send to lagging peers. An open transfer prevents the
- * deletion of its snapshot and of the log after it, so idle transfers are closed.
- *
- * <p>If the node keeps metadata snapshots, each transfer costs a new copy of the database. That
- * copy is requested only for a peer that answers, and is kept while the peer still needs it or the
- * log after it, so that an interrupted transfer can resume.
- *
- * <p>Thread-safe. Methods block on disk I/O, so the Raft stage must not call them.
- */
+/// Reads snapshot chunks for a leader to send to lagging peers. An open transfer prevents the
+/// deletion of its snapshot and of the log after it, so idle transfers are closed.
+///
+/// If the node keeps metadata snapshots, each transfer costs a new copy of the database. That copy
+/// is requested only for a peer that answers, and is kept while the peer still needs it or the log
+/// after it, so that an interrupted transfer can resume.
+///
+/// Thread-safe. Methods block on disk I/O, so the Raft stage must not call them.
 final class SnapshotSender {
-  /** A transfer is closed after this long without progress. */
+  /// A transfer is closed after this long without progress.
   static final long IDLE_TIMEOUT_NANOS = 30_000_000_000L;
 
-  /** The idle timeout of a needed transfer that is costly to repeat, while the disk has space. */
+  /// The idle timeout of a needed transfer that is costly to repeat, while the disk has space.
   static final long RESUME_TIMEOUT_NANOS = 600_000_000_000L;
 
   private static final long INITIAL_BACKOFF_NANOS = 10_000_000_000L;
   private static final int MAX_DOUBLINGS = 6;
 
-  /**
-   * An open transfer.
-   *
-   * @param usedAt when the peer last advanced in the snapshot or in the pinned log
-   * @param offset where the chunk starts that was read last
-   * @param isSent whether the last chunk has been read
-   * @param matchIndex the peer's last known match index
-   * @param isNeeded whether the peer is known to lack the snapshot or the log that it pins
-   */
+  /// An open transfer.
+  ///
+  /// @param usedAt when the peer last advanced in the snapshot or in the pinned log
+  /// @param offset where the chunk starts that was read last
+  /// @param isSent whether the last chunk has been read
+  /// @param matchIndex the peer's last known match index
+  /// @param isNeeded whether the peer is known to lack the snapshot or the log that it pins
   private record OpenTransfer(
       SnapshotReader reader,
       SnapshotProgress.Operation work,
@@ -60,7 +56,7 @@ final class SnapshotSender {
       long matchIndex,
       boolean isNeeded) {}
 
-  /** The backoff after aborted transfers: how often it has doubled, and when it ends. */
+  /// The backoff after aborted transfers: how often it has doubled, and when it ends.
   private record Backoff(int doublings, long retryAt) {}
 
   private final NodeId self;
@@ -71,18 +67,16 @@ final class SnapshotSender {
   private final Map<Peer, OpenTransfer> transfers = new LinkedHashMap<>();
   private final Map<Peer, Backoff> backoffs = new LinkedHashMap<>();
 
-  /** When each peer last asked for a snapshot that did not exist. */
+  /// When each peer last asked for a snapshot that did not exist.
   private final Map<Peer, Long> unservedAt = new LinkedHashMap<>();
 
   private long lastSnapshotRequestNanos;
 
-  /** The highest minimum index for which a snapshot was requested without delay. */
+  /// The highest minimum index for which a snapshot was requested without delay.
   private long requestedMinSnapshotIndex;
 
-  /**
-   * Creates the sender. It calls {@code requestSnapshot} to have a new snapshot taken
-   * asynchronously when no existing one can be sent.
-   */
+  /// Creates the sender. It calls `requestSnapshot` to have a new snapshot taken asynchronously
+  /// when no existing one can be sent.
   SnapshotSender(
       NodeId self,
       SnapshotFiles files,
@@ -97,12 +91,10 @@ final class SnapshotSender {
     this.lastSnapshotRequestNanos = environment.nanoTime() - INITIAL_BACKOFF_NANOS;
   }
 
-  /**
-   * Reads the requested chunk, or the first chunk of the newest snapshot if the requested snapshot
-   * is unusable. Returns null if nothing can be sent now.
-   *
-   * @throws IOException if the chunk is unreadable or corrupt
-   */
+  /// Reads the requested chunk, or the first chunk of the newest snapshot if the requested snapshot
+  /// is unusable. Returns null if nothing can be sent now.
+  ///
+  /// @throws IOException if the chunk is unreadable or corrupt
   synchronized Message.@Nullable SnapshotChunk nextChunk(Effect.SendSnapshot request)
       throws IOException {
     var _ = closeIdleTransfers();
@@ -152,10 +144,8 @@ final class SnapshotSender {
         chunk);
   }
 
-  /**
-   * Updates the transfer progress that the node's status shows. Progress starts again if a
-   * different snapshot is now being sent to the peer.
-   */
+  /// Updates the transfer progress that the node's status shows. Progress starts again if a
+  /// different snapshot is now being sent to the peer.
   private SnapshotProgress.Operation work(
       @Nullable OpenTransfer before, SnapshotReader reader, Effect.SendSnapshot request) {
     SnapshotProgress.Operation work =
@@ -180,11 +170,9 @@ final class SnapshotSender {
     return open(request);
   }
 
-  /**
-   * Whether the open snapshot can be used to serve the request. The requested byte offset is
-   * checked only if this is the snapshot that the request names, because any other is sent from its
-   * start.
-   */
+  /// Whether the open snapshot can be used to serve the request. The requested byte offset is
+  /// checked only if this is the snapshot that the request names, because any other is sent from
+  /// its start.
   private static boolean satisfies(SnapshotReader reader, Effect.SendSnapshot request) {
     return !reader.isMetadataOnly()
         && reader.meta().last().index() >= request.atLeast()
@@ -195,10 +183,8 @@ final class SnapshotSender {
     return reader.meta().id().equals(request.id()) ? request.offset() : 0;
   }
 
-  /**
-   * Opens the snapshot that the peer has started to receive if it is still usable, otherwise the
-   * newest full one.
-   */
+  /// Opens the snapshot that the peer has started to receive if it is still usable, otherwise the
+  /// newest full one.
   private @Nullable SnapshotReader open(Effect.SendSnapshot request) {
     List<EntryId> kept = files.keptFull();
     for (int i = kept.size() - 1; i >= 0; i--) {
@@ -225,9 +211,7 @@ final class SnapshotSender {
     }
   }
 
-  /**
-   * Reads a chunk. If it is corrupt, marks the snapshot so that the next request uses another one.
-   */
+  /// Reads a chunk. If it is corrupt, marks the snapshot so that the next request uses another one.
   private Payload chunk(SnapshotReader reader, long offset) throws IOException {
     try {
       return reader.chunk(offset);
@@ -242,10 +226,8 @@ final class SnapshotSender {
     }
   }
 
-  /**
-   * Requests a snapshot, at most every ten seconds, because no intact one is recent enough for the
-   * peer.
-   */
+  /// Requests a snapshot, at most every ten seconds, because no intact one is recent enough for the
+  /// peer.
   private void requestNewSnapshot() {
     long now = environment.nanoTime();
     if (now - lastSnapshotRequestNanos >= INITIAL_BACKOFF_NANOS) {
@@ -254,12 +236,10 @@ final class SnapshotSender {
     }
   }
 
-  /**
-   * Aborts one transfer of a snapshot at or below the index, because it keeps too much of the log
-   * from being compacted. Sending to that peer is retried with exponential backoff.
-   *
-   * @return the peer, or null if there is no such transfer
-   */
+  /// Aborts one transfer of a snapshot at or below the index, because it keeps too much of the log
+  /// from being compacted. Sending to that peer is retried with exponential backoff.
+  ///
+  /// @return the peer, or null if there is no such transfer
   synchronized @Nullable NodeId abortTransfer(long index) {
     var _ = closeIdleTransfers();
     for (Map.Entry<Peer, OpenTransfer> one : transfers.entrySet()) {
@@ -283,7 +263,7 @@ final class SnapshotSender {
     return files.keptFull().size() < files.kept().size();
   }
 
-  /** Notes which peers still need their transfers. The list is empty unless this node leads. */
+  /// Notes which peers still need their transfers. The list is empty unless this node leads.
   synchronized void onReplicationStatus(List<CoreStatus.Replication> peers) {
     long retained = files.retainedFrom();
     transfers.replaceAll((to, open) -> {
@@ -298,12 +278,12 @@ final class SnapshotSender {
     });
   }
 
-  /** Whether transfers outlive {@link #IDLE_TIMEOUT_NANOS} while their peers need them. */
+  /// Whether transfers outlive [#IDLE_TIMEOUT_NANOS] while their peers need them.
   synchronized boolean keepsNeededTransfers() {
     return !transfers.isEmpty() && hasMetadataSnapshot();
   }
 
-  /** Closes idle transfers, and returns whether any transfer is still open. */
+  /// Closes idle transfers, and returns whether any transfer is still open.
   synchronized boolean closeIdleTransfers() {
     long now = environment.nanoTime();
     unservedAt.values().removeIf(at -> now - at >= IDLE_TIMEOUT_NANOS);
@@ -327,7 +307,7 @@ final class SnapshotSender {
     return !transfers.isEmpty();
   }
 
-  /** Closes all transfers. */
+  /// Closes all transfers.
   synchronized void close() {
     transfers.values().forEach(SnapshotSender::close);
     transfers.clear();

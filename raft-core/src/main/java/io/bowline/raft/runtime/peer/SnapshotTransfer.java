@@ -27,18 +27,16 @@ import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Sends and receives snapshots. The sender reads one chunk per transfer at a time, and the receiver
- * queues chunks and stores them in order. The sending leader retries after any failure.
- *
- * <p>Called by the Raft stage; disk I/O runs on the background and {@code RESTORE} executors. The
- * lock of {@link #queue} guards the receiving state, and this object's lock the cleanup timer.
- */
+/// Sends and receives snapshots. The sender reads one chunk per transfer at a time, and the
+/// receiver queues chunks and stores them in order. The sending leader retries after any failure.
+///
+/// Called by the Raft stage; disk I/O runs on the background and `RESTORE` executors. The lock of
+/// [#queue] guards the receiving state, and this object's lock the cleanup timer.
 public final class SnapshotTransfer {
-  /** Bounds the number of small chunks. The mailbox's limits bound the queued bytes. */
+  /// Bounds the number of small chunks. The mailbox's limits bound the queued bytes.
   private static final int MAX_QUEUED_CHUNKS = 1_024;
 
-  /** How often reading or writing may fail or stall before a new learner gets the log instead. */
+  /// How often reading or writing may fail or stall before a new learner gets the log instead.
   private static final int MAX_FRESH_SNAPSHOT_ATTEMPTS = 3;
 
   private record QueuedChunk(Effect.StoreSnapshot from, Message.SnapshotChunk chunk) {}
@@ -57,15 +55,15 @@ public final class SnapshotTransfer {
   private final Consumer<ReplicationIoResult> raftStage;
   private final Consumer<Consumer<CoreStatus>> coreStatus;
 
-  /** Received chunks. While there are any, exactly one background task stores the first. */
+  /// Received chunks. While there are any, exactly one background task stores the first.
   private final ArrayDeque<QueuedChunk> queue = new ArrayDeque<>(0);
 
   private volatile long queuedBytes;
 
-  /** Set while a received snapshot is being verified. The queue is empty meanwhile. */
+  /// Set while a received snapshot is being verified. The queue is empty meanwhile.
   private volatile boolean isVerifying;
 
-  /** The snapshot being received. Accessed only by the task that stores a chunk. */
+  /// The snapshot being received. Accessed only by the task that stores a chunk.
   private @Nullable SnapshotId incomingId;
 
   private SnapshotProgress.@Nullable Operation incomingOperation;
@@ -76,12 +74,9 @@ public final class SnapshotTransfer {
   private boolean cleanupScheduled;
   private boolean stopped;
 
-  /**
-   * Creates the instance. Background threads use {@code raftStage} to pass results back to the
-   * node's event loop, and {@code coreStatus} to ask it for its status. {@code files} is null if
-   * the state machine does not support snapshots. {@code window} supplies the unacknowledged bytes
-   * that a leader may send.
-   */
+  /// Creates the instance. Background threads use `raftStage` to pass results back to the node's
+  /// event loop, and `coreStatus` to ask it for its status. `files` is null if the state machine
+  /// does not support snapshots. `window` supplies the unacknowledged bytes that a leader may send.
   public SnapshotTransfer(
       NodeId self,
       @Nullable SnapshotFiles files,
@@ -115,9 +110,7 @@ public final class SnapshotTransfer {
 
   // ---- sending
 
-  /**
-   * Reads a chunk in the background, and passes it to the Raft stage when the rate limit allows.
-   */
+  /// Reads a chunk in the background, and passes it to the Raft stage when the rate limit allows.
   public void send(Effect.SendSnapshot request) {
     Runnable reading =
         () -> {
@@ -144,7 +137,7 @@ public final class SnapshotTransfer {
     }
   }
 
-  /** The core cannot tell an unreadable snapshot or a hung writer from a long write. */
+  /// The core cannot tell an unreadable snapshot or a hung writer from a long write.
   private boolean keepsFailingToProvide() {
     return guard.failures().current().stream()
         .filter(failure -> failure.attempts() >= MAX_FRESH_SNAPSHOT_ATTEMPTS)
@@ -170,12 +163,12 @@ public final class SnapshotTransfer {
 
   // ---- receiving
 
-  /** Returns the size of the chunks that wait to be stored. Thread-safe. */
+  /// Returns the size of the chunks that wait to be stored. Thread-safe.
   public long queuedBytes() {
     return queuedBytes;
   }
 
-  /** Queues a received chunk. If it has to be dropped, the leader resends it. */
+  /// Queues a received chunk. If it has to be dropped, the leader resends it.
   public void store(Effect.StoreSnapshot from, Message.SnapshotChunk chunk) {
     SnapshotFiles into = files;
     if (into == null) {
@@ -212,7 +205,7 @@ public final class SnapshotTransfer {
     }
   }
 
-  /** Stores one chunk per task, so that the host's other groups get their turn at the executor. */
+  /// Stores one chunk per task, so that the host's other groups get their turn at the executor.
   private void storeFirst(
       SnapshotFiles into, Effect.StoreSnapshot from, Message.SnapshotChunk chunk) {
     long offset;
@@ -247,7 +240,7 @@ public final class SnapshotTransfer {
     }
   }
 
-  /** Removes the stored chunk from the queue, and returns the next one to store, or null. */
+  /// Removes the stored chunk from the queue, and returns the next one to store, or null.
   private @Nullable QueuedChunk removeFirst(boolean isComplete) {
     synchronized (queue) {
       queuedBytes -= queue.remove().chunk().bytes().length();
@@ -279,7 +272,7 @@ public final class SnapshotTransfer {
     known.setTransferredBytes(offset);
   }
 
-  /** Verifies a fully received snapshot, which can be slow, and then reports it to the core. */
+  /// Verifies a fully received snapshot, which can be slow, and then reports it to the core.
   private void complete(
       SnapshotFiles into, Effect.StoreSnapshot from, Message.SnapshotChunk chunk) {
     SnapshotProgress.Operation work =
@@ -317,7 +310,7 @@ public final class SnapshotTransfer {
     guard.reportFailure(message, cause);
   }
 
-  /** Nothing announces that a retry is no longer needed, so the last cleanup clears the failure. */
+  /// Nothing announces that a retry is no longer needed, so the last cleanup clears the failure.
   private void recordFailure(Work work, String error) {
     failedAt = environment.nanoTime();
     guard.failures().record(work, error);
@@ -326,10 +319,8 @@ public final class SnapshotTransfer {
 
   // ---- cleanup
 
-  /**
-   * Schedules a cleanup, so that finished or abandoned snapshot transfers release their files and
-   * memory and no longer hold back log compaction.
-   */
+  /// Schedules a cleanup, so that finished or abandoned snapshot transfers release their files and
+  /// memory and no longer hold back log compaction.
   private synchronized void scheduleCleanup() {
     if (!cleanupScheduled && !stopped) {
       cleanupScheduled = true;
@@ -374,12 +365,10 @@ public final class SnapshotTransfer {
 
   // ---- log retention
 
-  /**
-   * Returns the index up to which the log may be compacted. A transfer pins the entries after its
-   * snapshot, because the receiver would otherwise need another snapshot immediately. Transfers
-   * that pin too much are aborted. The log after the older retained snapshot does not count,
-   * because an abort would not free it.
-   */
+  /// Returns the index up to which the log may be compacted. A transfer pins the entries after its
+  /// snapshot, because the receiver would otherwise need another snapshot immediately. Transfers
+  /// that pin too much are aborted. The log after the older retained snapshot does not count,
+  /// because an abort would not free it.
   public long compactableIndex(SnapshotFiles files, LongUnaryOperator logBytesAfter) {
     SnapshotSender open = sender;
     if (open != null) {
@@ -412,7 +401,7 @@ public final class SnapshotTransfer {
     return needed;
   }
 
-  /** Cancels the cleanup timer and closes the outgoing transfers. */
+  /// Cancels the cleanup timer and closes the outgoing transfers.
   public void stop() {
     synchronized (this) {
       stopped = true;

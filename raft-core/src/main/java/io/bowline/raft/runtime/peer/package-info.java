@@ -1,4 +1,4 @@
-/** Owns outgoing messages, peer addresses and snapshot transfers. */
+/// Owns outgoing messages, peer addresses and snapshot transfers.
 @NullMarked
 package io.bowline.raft.runtime.peer;
 

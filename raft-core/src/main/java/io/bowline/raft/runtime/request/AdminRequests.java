@@ -24,29 +24,26 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tracks membership changes and leadership transfers from submission until the core reports their
- * outcome.
- *
- * <p>Each receiver is called exactly once: on the callback executor, or on the calling thread if
- * the node has already stopped or has too many requests.
- *
- * <p>Requests may be submitted and cancelled from any thread. The Raft stage owns the tables.
- */
+/// Tracks membership changes and leadership transfers from submission until the core reports their
+/// outcome.
+///
+/// Each receiver is called exactly once: on the callback executor, or on the calling thread if the
+/// node has already stopped or has too many requests.
+///
+/// Requests may be submitted and cancelled from any thread. The Raft stage owns the tables.
 public final class AdminRequests {
-  /** The request ID to give the Raft core when no caller is waiting for the outcome. */
+  /// The request ID to give the Raft core when no caller is waiting for the outcome.
   public static final long NO_TICKET = 0;
 
-  /** The limit on changes and transfers whose receivers have not been called yet. */
+  /// The limit on changes and transfers whose receivers have not been called yet.
   static final int MAX_OUTSTANDING = 1024;
 
-  /**
-   * The parameters of a membership change.
-   *
-   * @param readIndex index of the membership that the change is based on; empty for the current one
-   * @param progress receives catch-up progress on the callback executor
-   * @param allowsReturn whether a learner that the change takes out may be added again
-   */
+  /// The parameters of a membership change.
+  ///
+  /// @param readIndex index of the membership that the change is based on; empty for the current
+  ///   one
+  /// @param progress receives catch-up progress on the callback executor
+  /// @param allowsReturn whether a learner that the change takes out may be added again
   public record MembershipRequest(
       List<MemberChange> changes,
       OptionalLong readIndex,
@@ -56,12 +53,10 @@ public final class AdminRequests {
       Consumer<CatchUp> progress,
       boolean allowsReturn) {}
 
-  /**
-   * A membership change, cancellation or leadership transfer that is queued for the node's event
-   * loop, together with the callback for its outcome.
-   */
+  /// A membership change, cancellation or leadership transfer that is queued for the node's event
+  /// loop, together with the callback for its outcome.
   public sealed interface Request {
-    /** Notifies the receiver, on the calling thread, that this node cannot serve the request. */
+    /// Notifies the receiver, on the calling thread, that this node cannot serve the request.
     void refuse(String reason);
   }
 
@@ -88,10 +83,8 @@ public final class AdminRequests {
     }
   }
 
-  /**
-   * A membership change in progress. {@code queuedReports} counts its progress reports that have
-   * not been delivered to the caller yet.
-   */
+  /// A membership change in progress. `queuedReports` counts its progress reports that have not
+  /// been delivered to the caller yet.
   private record ActiveChange(Change change, long readIndex, AtomicInteger queuedReports) {}
 
   private final Consumer<Request> raftStage;
@@ -103,17 +96,15 @@ public final class AdminRequests {
   private long lastTicket = NO_TICKET;
   private final AtomicInteger outstanding = new AtomicInteger();
 
-  /** Whether the last queued request is a cancellation, which makes another one redundant. */
+  /// Whether the last queued request is a cancellation, which makes another one redundant.
   private final AtomicBoolean cancelQueued = new AtomicBoolean();
 
   private volatile boolean changingMembers;
   private volatile @Nullable String stopReason;
 
-  /**
-   * Creates the tracker. {@code raftStage} must queue each request for the node's event loop, which
-   * then passes it to {@link #start}. {@code differences} describes the members that are known to
-   * differ from this replica.
-   */
+  /// Creates the tracker. `raftStage` must queue each request for the node's event loop, which then
+  /// passes it to [#start]. `differences` describes the members that are known to differ from this
+  /// replica.
   public AdminRequests(
       GuardedEnvironment environment,
       Consumer<Request> raftStage,
@@ -124,24 +115,24 @@ public final class AdminRequests {
     this.guard = environment.guard();
   }
 
-  /** Submits a membership change. */
+  /// Submits a membership change.
   public void changeMembers(MembershipRequest request, Consumer<MembershipOutcome> receiver) {
     submit(new Change(request, releasing(receiver)));
   }
 
-  /** Submits a leadership transfer. With a null target the core picks the best voter. */
+  /// Submits a leadership transfer. With a null target the core picks the best voter.
   public void transferLeadership(@Nullable NodeId target, Consumer<TransferOutcome> receiver) {
     submit(new Transfer(target, releasing(receiver)));
   }
 
-  /** Cancels the membership change in progress, unless it has gone too far to be cancelled. */
+  /// Cancels the membership change in progress, unless it has gone too far to be cancelled.
   public void cancelChange() {
     if (cancelQueued.compareAndSet(false, true)) {
       raftStage.accept(new Cancel());
     }
   }
 
-  /** Whether a membership change submitted on this node is in progress. */
+  /// Whether a membership change submitted on this node is in progress.
   public boolean isChangingMembers() {
     return changingMembers;
   }
@@ -170,10 +161,8 @@ public final class AdminRequests {
 
   // ---- Raft stage
 
-  /**
-   * Starts tracking the request and returns the input that submits it to the Raft core. Returns
-   * null if the request was refused instead.
-   */
+  /// Starts tracking the request and returns the input that submits it to the Raft core. Returns
+  /// null if the request was refused instead.
   public @Nullable Input start(Request request, boolean bootstrapped, Supplier<CoreStatus> status) {
     return switch (request) {
       case Cancel _ -> {
@@ -220,7 +209,7 @@ public final class AdminRequests {
         parameters.allowsReturn());
   }
 
-  /** Only a leader raises a level. Any other node refers the caller to it. */
+  /// Only a leader raises a level. Any other node refers the caller to it.
   private static boolean raisesLevel(MembershipRequest request, CoreStatus core) {
     GroupSettings now = core.effective().settings();
     return core.role() == NodeRole.LEADER
@@ -232,7 +221,7 @@ public final class AdminRequests {
                         && application.level() > now.applicationLevel()));
   }
 
-  /** Reports a new member's catch-up progress. Reports are dropped if the callback falls behind. */
+  /// Reports a new member's catch-up progress. Reports are dropped if the callback falls behind.
   public void reportProgress(long ticket, CatchUp progress) {
     ActiveChange active = changes.get(ticket);
     if (active != null && active.queuedReports().get() < Membership.MAX_MEMBERS) {
@@ -260,7 +249,7 @@ public final class AdminRequests {
     }
   }
 
-  /** Completes the requests in progress as unknown, and refuses all later ones. */
+  /// Completes the requests in progress as unknown, and refuses all later ones.
   public void stop(String reason) {
     stopReason = reason;
     for (ActiveChange active : changes.values()) {

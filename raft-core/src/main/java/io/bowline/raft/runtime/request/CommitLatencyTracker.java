@@ -5,17 +5,13 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.function.LongSupplier;
 
-/**
- * Measures the time from a leader's append to the local fsync and to the commit. It samples one
- * batch per replication round for the metrics, and times every traced proposal.
- *
- * <p>Owned by the Raft stage.
- */
+/// Measures the time from a leader's append to the local fsync and to the commit. It samples one
+/// batch per replication round for the metrics, and times every traced proposal.
+///
+/// Owned by the Raft stage.
 public final class CommitLatencyTracker {
-  /**
-   * The maximum number of traced proposals that are timed at once, which bounds memory on a leader
-   * that cannot commit. The traces of further proposals lack the fsync and replication timings.
-   */
+  /// The maximum number of traced proposals that are timed at once, which bounds memory on a leader
+  /// that cannot commit. The traces of further proposals lack the fsync and replication timings.
   private static final int MAX_TRACED = 4096;
 
   private final LongSupplier clock;
@@ -24,7 +20,7 @@ public final class CommitLatencyTracker {
   private final ArrayDeque<ProposalTrace> undurable = new ArrayDeque<>();
   private final ArrayDeque<ProposalTrace> uncommitted = new ArrayDeque<>();
 
-  /** The last index of the batch whose commit latency is being measured, or 0 if there is none. */
+  /// The last index of the batch whose commit latency is being measured, or 0 if there is none.
   private long sampledIndex;
 
   private long sampleStartNanos;
@@ -68,7 +64,7 @@ public final class CommitLatencyTracker {
     }
   }
 
-  /** Drops all measurements after a role change, because their entries may be overwritten. */
+  /// Drops all measurements after a role change, because their entries may be overwritten.
   public void reset() {
     sampledIndex = 0;
     undurable.clear();

@@ -7,21 +7,16 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Collects the outcomes of proposals and queries and delivers them together. Each local future
- * completes in its own callback task; remote replies go out as one message per connection. A
- * request stops counting against the node's limits once its caller has the outcome and the node has
- * no more work for it (see {@link PendingRequest}).
- *
- * <p>The Raft stage and the apply stage each own one instance, and a read on a view creates its
- * own.
- */
+/// Collects the outcomes of proposals and queries and delivers them together. Each local future
+/// completes in its own callback task; remote replies go out as one message per connection. A
+/// request stops counting against the node's limits once its caller has the outcome and the node
+/// has no more work for it (see [PendingRequest]).
+///
+/// The Raft stage and the apply stage each own one instance, and a read on a view creates its own.
 public final class CompletionBatch {
 
-  /**
-   * Delivers one outcome as a separate task, so that a callback that throws or blocks affects no
-   * other.
-   */
+  /// Delivers one outcome as a separate task, so that a callback that throws or blocks affects no
+  /// other.
   private record Callback(PendingRequest request, Runnable outcome, AdmissionControl admission)
       implements Runnable {
     @Override
@@ -85,20 +80,16 @@ public final class CompletionBatch {
     }
   }
 
-  /**
-   * Refuses a read that is no longer queued anywhere, and records that the node has no more work
-   * for it.
-   */
+  /// Refuses a read that is no longer queued anywhere, and records that the node has no more work
+  /// for it.
   void refuseAndSettle(Query query, Refusal refusal) {
     refused(query, refusal);
     settle(query);
   }
 
-  /**
-   * Runs the query and queues its answer for delivery, unless the query has timed out.
-   *
-   * @return the size of the answer in bytes
-   */
+  /// Runs the query and queues its answer for delivery, unless the query has timed out.
+  ///
+  /// @return the size of the answer in bytes
   int answer(Query query, long lastApplied) {
     if (!query.tryStart()) {
       settle(query);
@@ -111,24 +102,22 @@ public final class CompletionBatch {
     return answer.bytes();
   }
 
-  /** Queues the result of a started query, unless it was refused meanwhile. Call it only once. */
+  /// Queues the result of a started query, unless it was refused meanwhile. Call it only once.
   void finish(Query query, Runnable delivery) {
     if (query.replyBuffer != null || query.tryComplete()) {
       add(query, delivery);
     }
   }
 
-  /** Records that the node has no more work for the request. */
+  /// Records that the node has no more work for the request.
   void settle(PendingRequest request) {
     if (request.markSettled()) {
       release(request);
     }
   }
 
-  /**
-   * Stops counting timed-out proposals against the node's request limits. Takes only their number
-   * and total size, because the proposal objects were already discarded.
-   */
+  /// Stops counting timed-out proposals against the node's request limits. Takes only their number
+  /// and total size, because the proposal objects were already discarded.
   void settle(int proposals, long bytes) {
     releasedProposals += proposals;
     releasedBytes += bytes;
@@ -161,10 +150,8 @@ public final class CompletionBatch {
     markForFlush(replies);
   }
 
-  /**
-   * Marks a buffer for flushing. It may be listed twice, because a second flush finds it empty, and
-   * costs less than a search among hundreds of connections.
-   */
+  /// Marks a buffer for flushing. It may be listed twice, because a second flush finds it empty,
+  /// and costs less than a search among hundreds of connections.
   private void markForFlush(ReplyBuffer replies) {
     if (replies != lastBuffer) {
       buffersToFlush.add(replies);
@@ -172,7 +159,7 @@ public final class CompletionBatch {
     lastBuffer = replies;
   }
 
-  /** Delivers all collected outcomes and resets this batch for reuse. */
+  /// Delivers all collected outcomes and resets this batch for reuse.
   public void deliver(Executor callbackExecutor) {
     if (releasedProposals + releasedReads > 0) {
       admission.release(releasedProposals, releasedReads, releasedBytes);

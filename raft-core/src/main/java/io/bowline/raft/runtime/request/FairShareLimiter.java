@@ -9,37 +9,31 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Prevents one caller from using up a node's limits on outstanding requests. While several callers
- * are active, the last fifth of each limit is reserved for light callers. A caller is light if it
- * uses at most half of what an equal split among the callers would give it, and at most four times
- * the capacity that is still free.
- *
- * <p>A caller is a connection or a session. Local requests without a session count as one caller.
- * Requests are tracked only while some limit is more than half used, so a lightly loaded node has
- * no overhead.
- *
- * <p>Shared by all stages, under this object's lock.
- */
+/// Prevents one caller from using up a node's limits on outstanding requests. While several callers
+/// are active, the last fifth of each limit is reserved for light callers. A caller is light if it
+/// uses at most half of what an equal split among the callers would give it, and at most four times
+/// the capacity that is still free.
+///
+/// A caller is a connection or a session. Local requests without a session count as one caller.
+/// Requests are tracked only while some limit is more than half used, so a lightly loaded node has
+/// no overhead.
+///
+/// Shared by all stages, under this object's lock.
 final class FairShareLimiter {
   private static final int FREE_CAPACITY_FACTOR = 4;
 
-  /**
-   * How long a caller counts as competing for capacity after its last request. Only requests made
-   * while the node is busy are considered.
-   */
+  /// How long a caller counts as competing for capacity after its last request. Only requests made
+  /// while the node is busy are considered.
   private static final long ACTIVE_WINDOW_NANOS = 10_000_000_000L;
 
   private static final Object THIS_NODE = new Object();
 
-  /**
-   * The node's outstanding requests, including those being checked.
-   *
-   * @param waitNanos the estimated apply backlog
-   */
+  /// The node's outstanding requests, including those being checked.
+  ///
+  /// @param waitNanos the estimated apply backlog
   record Load(int proposals, int reads, long bytes, int inMailbox, long waitNanos) {}
 
-  /** The outstanding requests of one caller. */
+  /// The outstanding requests of one caller.
   private static final class Usage {
     final Map<Object, Usage> table;
     final Object caller;
@@ -57,10 +51,8 @@ final class FairShareLimiter {
     }
   }
 
-  /**
-   * Records whose usage a request counts towards: that of its client connection, its client
-   * session, or both.
-   */
+  /// Records whose usage a request counts towards: that of its client connection, its client
+  /// session, or both.
   final class Charge {
     private final List<Usage> usages;
 
@@ -68,7 +60,7 @@ final class FairShareLimiter {
       this.usages = usages;
     }
 
-    /** Removes a finished request from its callers' usage. */
+    /// Removes a finished request from its callers' usage.
     void release(PendingRequest request) {
       add(this, request, -1);
     }
@@ -77,22 +69,18 @@ final class FairShareLimiter {
   private final RuntimeConfig config;
   private final long maxWaitNanos;
 
-  /** The callers that have outstanding requests. */
+  /// The callers that have outstanding requests.
   private final Map<Object, Usage> usageByCaller = new LinkedHashMap<>();
 
-  /**
-   * The usage of each remote client session. Sessions are kept apart from connections, so that a
-   * client cannot shrink other clients' shares of the capacity by opening many sessions.
-   */
+  /// The usage of each remote client session. Sessions are kept apart from connections, so that a
+  /// client cannot shrink other clients' shares of the capacity by opening many sessions.
   private final Map<Object, Usage> sessions = new LinkedHashMap<>();
 
   private @Nullable Object latestCaller;
   private long latestCallerNanos;
 
-  /**
-   * The time of the last request from any caller other than the most recent one, or null if there
-   * was none. It shows whether several callers are competing for capacity.
-   */
+  /// The time of the last request from any caller other than the most recent one, or null if there
+  /// was none. It shows whether several callers are competing for capacity.
   private @Nullable Long otherCallerNanos;
 
   FairShareLimiter(RuntimeConfig config, long maxWaitNanos) {
@@ -100,18 +88,14 @@ final class FairShareLimiter {
     this.maxWaitNanos = maxWaitNanos;
   }
 
-  /**
-   * Marks the callers of refused requests as active, so that capacity is reserved for their
-   * retries.
-   */
+  /// Marks the callers of refused requests as active, so that capacity is reserved for their
+  /// retries.
   synchronized void onRefused(List<? extends PendingRequest> requests, long nowNanos) {
     requests.forEach(request -> recordActivity(request, nowNanos));
   }
 
-  /**
-   * Adds the requests, which are all proposals or all reads, to their callers' usage. Returns a
-   * refusal if a caller exceeds its fair share of the node's capacity, otherwise null.
-   */
+  /// Adds the requests, which are all proposals or all reads, to their callers' usage. Returns a
+  /// refusal if a caller exceeds its fair share of the node's capacity, otherwise null.
   synchronized @Nullable Refusal charge(
       List<? extends PendingRequest> requests, Load load, long nowNanos) {
     List<Usage> charged = new ArrayList<>(2);
@@ -140,10 +124,8 @@ final class FairShareLimiter {
     return null;
   }
 
-  /**
-   * Notes which caller sent the request and when, to detect whether several callers are competing.
-   * A connection and its sessions count as one caller for this purpose.
-   */
+  /// Notes which caller sent the request and when, to detect whether several callers are competing.
+  /// A connection and its sessions count as one caller for this purpose.
   private void recordActivity(PendingRequest request, long nowNanos) {
     Object caller = caller(request);
     if (latestCaller != null && !latestCaller.equals(caller)) {
@@ -198,10 +180,8 @@ final class FairShareLimiter {
     }
   }
 
-  /**
-   * Returns a refusal if one caller uses more than its fair share of any of the node's request
-   * limits. A caller with only one outstanding request is never refused.
-   */
+  /// Returns a refusal if one caller uses more than its fair share of any of the node's request
+  /// limits. A caller with only one outstanding request is never refused.
   private @Nullable Refusal checkShares(
       Usage usage, List<? extends PendingRequest> requests, Load load) {
     if (usage.requests() == 1) {
@@ -238,13 +218,11 @@ final class FairShareLimiter {
         : null;
   }
 
-  /**
-   * Whether a caller that uses {@code held} of the limit {@code allowed} has more than its fair
-   * share. Never true until all callers together use four fifths of the limit. The share shrinks
-   * with the number of callers. Otherwise, among many busy callers, the first to arrive after a
-   * batch completes would take most of the freed capacity, and the others would fill the rest with
-   * one request each.
-   */
+  /// Whether a caller that uses `held` of the limit `allowed` has more than its fair share. Never
+  /// true until all callers together use four fifths of the limit. The share shrinks with the
+  /// number of callers. Otherwise, among many busy callers, the first to arrive after a batch
+  /// completes would take most of the freed capacity, and the others would fill the rest with one
+  /// request each.
   private boolean exceedsShare(long held, long all, long allowed) {
     long threshold = FREE_CAPACITY_FACTOR * (allowed - all);
     return all > threshold && held > Math.min(threshold, allowed / (2L * usageByCaller.size()));
@@ -254,7 +232,7 @@ final class FairShareLimiter {
     return new Refusal.Overloaded("fair share of " + limit, allowed, current);
   }
 
-  /** The number of callers with outstanding requests. */
+  /// The number of callers with outstanding requests.
   synchronized int callers() {
     return usageByCaller.size() + sessions.size();
   }

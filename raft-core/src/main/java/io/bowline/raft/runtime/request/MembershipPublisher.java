@@ -12,22 +12,18 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Sends the member addresses to each client at its handshake and whenever they change. Pushing them
- * adds no cost to requests and also reaches idle clients.
- *
- * <p>Only committed memberships are sent, because clients order them by log index and an
- * uncommitted entry may be overwritten.
- *
- * <p>The Raft stage publishes and transport threads subscribe, under one lock.
- */
+/// Sends the member addresses to each client at its handshake and whenever they change. Pushing
+/// them adds no cost to requests and also reaches idle clients.
+///
+/// Only committed memberships are sent, because clients order them by log index and an uncommitted
+/// entry may be overwritten.
+///
+/// The Raft stage publishes and transport threads subscribe, under one lock.
 public final class MembershipPublisher {
   private final GroupId group;
   private final UserCodeGuard guard;
 
-  /**
-   * The open connections that have completed a handshake. Its lock also guards {@link #published}.
-   */
+  /// The open connections that have completed a handshake. Its lock also guards [#published].
   private final Map<ClientHandshakes, ReplyBuffer> subscribers = new LinkedHashMap<>();
 
   private ClientReply.@Nullable Members published;
@@ -37,10 +33,8 @@ public final class MembershipPublisher {
     this.guard = guard;
   }
 
-  /**
-   * Sends the member addresses to a client connection, now and on every change until it closes. The
-   * caller must flush {@code replies} afterwards. Thread-safe.
-   */
+  /// Sends the member addresses to a client connection, now and on every change until it closes.
+  /// The caller must flush `replies` afterwards. Thread-safe.
   public void subscribe(ClientHandshakes connection, ReplyBuffer replies) {
     // Use a local variable, so that the cleanup lambda does not retain this publisher. The
     // connection may outlive the node.
@@ -60,14 +54,14 @@ public final class MembershipPublisher {
         });
   }
 
-  /** Whether any client is connected. Thread-safe. */
+  /// Whether any client is connected. Thread-safe.
   public boolean hasSubscribers() {
     synchronized (subscribers) {
       return !subscribers.isEmpty();
     }
   }
 
-  /** Publishes the newest committed membership if its addresses changed. Calls must not overlap. */
+  /// Publishes the newest committed membership if its addresses changed. Calls must not overlap.
   public void publish(FoundingId bootstrapId, long index, Membership membership) {
     List<String> addresses = membership.members().stream().map(Member::address).distinct().toList();
     ClientReply.Members update = new ClientReply.Members(bootstrapId, index, addresses);

@@ -5,20 +5,18 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Limits the memory that the outstanding requests of all groups of a host use together.
- *
- * <p>Any group may fill the first half of the budget. The second half is divided equally among the
- * open groups, so that stalled groups leave room for the others. A group that is the only user of
- * the budget is bound by its own limits alone.
- *
- * <p>Thread-safe.
- */
+/// Limits the memory that the outstanding requests of all groups of a host use together.
+///
+/// Any group may fill the first half of the budget. The second half is divided equally among the
+/// open groups, so that stalled groups leave room for the others. A group that is the only user of
+/// the budget is bound by its own limits alone.
+///
+/// Thread-safe.
 public final class PendingRequestBudget {
-  /** Estimated heap size of a request, in addition to its payload. */
+  /// Estimated heap size of a request, in addition to its payload.
   static final int REQUEST_BYTES = 256;
 
-  /** Counts the registrations in the {@link WatchRegistry} of every group. */
+  /// Counts the registrations in the [WatchRegistry] of every group.
   final AtomicInteger watches = new AtomicInteger();
 
   private final long maxBytes;
@@ -34,17 +32,15 @@ public final class PendingRequestBudget {
     return new Account();
   }
 
-  /** The part of the budget that one group uses. */
+  /// The part of the budget that one group uses.
   final class Account {
     private long heldBytes;
     private boolean closed;
 
     private Account() {}
 
-    /**
-     * Reserves memory and returns null, or returns the refusal. The requests that cross a limit are
-     * admitted, or small requests could starve a large one.
-     */
+    /// Reserves memory and returns null, or returns the refusal. The requests that cross a limit
+    /// are admitted, or small requests could starve a large one.
     synchronized @Nullable Refusal reserve(int count, long payloadBytes) {
       long used = usedBytes.get();
       boolean isOverShare = heldBytes >= maxBytes / 2 / Math.max(1, accounts.get());
@@ -64,7 +60,7 @@ public final class PendingRequestBudget {
       add(-payloadBytes - (long) count * REQUEST_BYTES);
     }
 
-    /** Releases everything, because a stopped node may never finish its requests. Idempotent. */
+    /// Releases everything, because a stopped node may never finish its requests. Idempotent.
     synchronized void close() {
       if (!closed) {
         add(-heldBytes);

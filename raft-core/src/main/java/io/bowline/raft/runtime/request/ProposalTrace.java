@@ -8,10 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The timings of one traced proposal. The Raft and apply stages record their steps under this
- * object's lock, and the tracer receives them when the proposal completes.
- */
+/// The timings of one traced proposal. The Raft and apply stages record their steps under this
+/// object's lock, and the tracer receives them when the proposal completes.
 public final class ProposalTrace {
   private final TraceContext parent;
   private final long arrivedNanos;
@@ -37,10 +35,8 @@ public final class ProposalTrace {
     return index;
   }
 
-  /**
-   * Records the end of a traced step, such as the fsync or replication. Its duration is measured
-   * from when the entry was appended.
-   */
+  /// Records the end of a traced step, such as the fsync or replication. Its duration is measured
+  /// from when the entry was appended.
   synchronized void completeStep(String step, long nowNanos) {
     steps.add(new Tracer.Step(step, appendedNanos - arrivedNanos, nowNanos - arrivedNanos));
   }

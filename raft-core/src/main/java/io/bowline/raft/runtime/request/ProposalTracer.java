@@ -10,7 +10,7 @@ import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Reports proposals to the host's tracer, if one is configured. Thread-safe. */
+/// Reports proposals to the host's tracer, if one is configured. Thread-safe.
 public final class ProposalTracer {
   private static final String SOURCE = "the tracer";
 
@@ -27,10 +27,8 @@ public final class ProposalTracer {
     this.environment = environment;
   }
 
-  /**
-   * Lets the tracer start a span that lasts until the proposal completes. Called on the application
-   * thread that submits the proposal.
-   */
+  /// Lets the tracer start a span that lasts until the proposal completes. Called on the
+  /// application thread that submits the proposal.
   public void onSubmitted(Proposal proposal, CompletableFuture<? extends Outcome<?>> outcome) {
     Tracer configured = tracer;
     if (configured != null) {
@@ -48,19 +46,17 @@ public final class ProposalTracer {
     }
   }
 
-  /** Starts timing a proposal before it is queued. Does nothing if {@code parent} is null. */
+  /// Starts timing a proposal before it is queued. Does nothing if `parent` is null.
   public void startTrace(Proposal proposal, @Nullable TraceContext parent) {
     if (parent != null && tracer != null) {
       proposal.trace = new ProposalTrace(parent, environment.nanoTime());
     }
   }
 
-  /**
-   * Reports a completed proposal's timings. Only the kind of a failure is traced, because its text
-   * can quote a request.
-   *
-   * @param failure a refusal, the reason for an unknown outcome, or null if it was committed
-   */
+  /// Reports a completed proposal's timings. Only the kind of a failure is traced, because its text
+  /// can quote a request.
+  ///
+  /// @param failure a refusal, the reason for an unknown outcome, or null if it was committed
   public void finishTrace(Proposal proposal, @Nullable Object failure) {
     ProposalTrace trace = proposal.trace;
     Tracer configured = tracer;

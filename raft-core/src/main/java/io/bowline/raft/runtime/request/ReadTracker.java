@@ -18,19 +18,17 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tracks reads and watches from the mailbox until they are answered, refused or expire.
- *
- * <p>A read waits first for the core to confirm its read index, and then for the apply stage to
- * reach that index. The reads of one loop iteration share one core input per mode.
- *
- * <p>A <em>member read</em> is one that any member can serve (protocol.md rules 33, 34). Its index
- * comes from the client, from a recent ReadIndex response or from a new ReadIndex request. It stays
- * here until the apply stage may apply that index, because the apply stage answers in order and one
- * read of a distant index would block all others.
- *
- * <p>Owned by the Raft stage. Not thread-safe.
- */
+/// Tracks reads and watches from the mailbox until they are answered, refused or expire.
+///
+/// A read waits first for the core to confirm its read index, and then for the apply stage to reach
+/// that index. The reads of one loop iteration share one core input per mode.
+///
+/// A *member read* is one that any member can serve (protocol.md rules 33, 34). Its index comes
+/// from the client, from a recent ReadIndex response or from a new ReadIndex request. It stays here
+/// until the apply stage may apply that index, because the apply stage answers in order and one
+/// read of a distant index would block all others.
+///
+/// Owned by the Raft stage. Not thread-safe.
 public final class ReadTracker {
   private static final Refusal HEALING =
       new Refusal.Unconfirmed(
@@ -46,60 +44,52 @@ public final class ReadTracker {
   private final LongSupplier lastApplied;
   private final BooleanSupplier isHealing;
 
-  /** Times the confirmation of linearizable reads, and identifies a round by its request ID. */
+  /// Times the confirmation of linearizable reads, and identifies a round by its request ID.
   private final RoundTimer rounds = new RoundTimer();
 
-  /** The reads collected during the current event loop iteration, to be submitted together. */
+  /// The reads collected during the current event loop iteration, to be submitted together.
   private final List<Query> collected = new ArrayList<>();
 
-  /**
-   * Reads, and requests that wait for an index to be applied, that the Raft core has not confirmed
-   * yet. Keyed by request ID.
-   */
+  /// Reads, and requests that wait for an index to be applied, that the Raft core has not confirmed
+  /// yet. Keyed by request ID.
   private final Map<Long, List<Query>> unconfirmed = new LinkedHashMap<>();
 
-  /**
-   * Reads that have their read index and were passed to the apply stage to be answered. They are
-   * kept here only so that they can be timed out.
-   */
+  /// Reads that have their read index and were passed to the apply stage to be answered. They are
+  /// kept here only so that they can be timed out.
   private final List<List<Query>> confirmed = new ArrayList<>();
 
-  /** When each outstanding ReadIndex request was submitted, by request ID. */
+  /// When each outstanding ReadIndex request was submitted, by request ID.
   private final Map<Long, Long> requestedAt = new LinkedHashMap<>();
 
-  /** Reads that any member may serve, waiting until their index may be applied. */
+  /// Reads that any member may serve, waiting until their index may be applied.
   private final PriorityQueue<IndexedRead> awaitingCommit =
       new PriorityQueue<>(Comparator.comparingLong(IndexedRead::index));
 
-  /**
-   * Reads that need no leader and whose index is committed locally. They are passed to the state
-   * machine at the end of this event loop iteration.
-   */
+  /// Reads that need no leader and whose index is committed locally. They are passed to the state
+  /// machine at the end of this event loop iteration.
   private List<Query> ready = new ArrayList<>();
 
-  /** The highest index that a read in {@link #ready} needs. */
+  /// The highest index that a read in [#ready] needs.
   private long readyIndex;
 
-  /** The highest index that the apply stage may apply. */
+  /// The highest index that the apply stage may apply.
   private long applicableIndex;
 
-  /**
-   * The most recently obtained read index, or 0 if there is none. It covers every write
-   * acknowledged before {@link #freshAt}, so reads that tolerate some staleness can reuse it.
-   */
+  /// The most recently obtained read index, or 0 if there is none. It covers every write
+  /// acknowledged before [#freshAt], so reads that tolerate some staleness can reuse it.
   private long freshIndex;
 
   private long freshAt;
 
-  /** Whether to send a ReadIndex request even though no read waits for its response. */
+  /// Whether to send a ReadIndex request even though no read waits for its response.
   private boolean refreshWanted;
 
   private @Nullable FoundingId bootstrapId;
 
-  /** Not null while this replica answers no read. */
+  /// Not null while this replica answers no read.
   private @Nullable Refusal suspension;
 
-  /** Creates the tracker. The {@code deadlines} timer must call {@link #expire} when it fires. */
+  /// Creates the tracker. The `deadlines` timer must call [#expire] when it fires.
   public ReadTracker(
       CompletionBatch outcomes,
       LongSupplier tickets,
@@ -117,10 +107,8 @@ public final class ReadTracker {
     this.isHealing = isHealing;
   }
 
-  /**
-   * Sets the ID that the group received when it was formed. Called once, before the event loop
-   * starts to run the Raft core.
-   */
+  /// Sets the ID that the group received when it was formed. Called once, before the event loop
+  /// starts to run the Raft core.
   public void setBootstrapId(FoundingId id) {
     bootstrapId = id;
   }
@@ -135,7 +123,7 @@ public final class ReadTracker {
     return collected.size();
   }
 
-  /** Ends the round that was confirmed, and returns how long the unsubmitted reads may wait. */
+  /// Ends the round that was confirmed, and returns how long the unsubmitted reads may wait.
   public long maxLingerNanos(long now) {
     if (rounds.timedRound() != 0 && !unconfirmed.containsKey(rounds.timedRound())) {
       rounds.finish(now);
@@ -143,12 +131,12 @@ public final class ReadTracker {
     return collected.isEmpty() ? 0 : rounds.maxLingerNanos();
   }
 
-  /** Returns whether no unsubmitted read could be answered without a round. */
+  /// Returns whether no unsubmitted read could be answered without a round.
   public boolean mayLinger() {
     return needRound(collected);
   }
 
-  /** Returns whether each of the reads waits for a round of heartbeats. */
+  /// Returns whether each of the reads waits for a round of heartbeats.
   public static boolean needRound(List<? extends Query> queries) {
     for (Query query : queries) {
       if (query instanceof AppliedIndexWatch || !(query.mode instanceof ReadMode.Linearizable)) {
@@ -166,7 +154,7 @@ public final class ReadTracker {
     return refreshWanted && requestedAt.isEmpty();
   }
 
-  /** Submits the collected reads. {@code now} must not precede the arrival of any of them. */
+  /// Submits the collected reads. `now` must not precede the arrival of any of them.
   public void submit(long now, Consumer<Input> core) {
     List<Query> linearizable = new ArrayList<>(collected.size());
     List<Query> leased = new ArrayList<>(0);
@@ -268,10 +256,8 @@ public final class ReadTracker {
 
   // ---- results from the core
 
-  /**
-   * Handles the Raft core's confirmation of the reads with request ID {@code ticket}. They may be
-   * answered once {@code index} is applied.
-   */
+  /// Handles the Raft core's confirmation of the reads with request ID `ticket`. They may be
+  /// answered once `index` is applied.
   public void onConfirmed(long ticket, long index) {
     Long requestTime = requestedAt.isEmpty() ? null : requestedAt.remove(ticket);
     if (requestTime == null) {
@@ -301,10 +287,8 @@ public final class ReadTracker {
     return queries == null ? List.of() : queries;
   }
 
-  /**
-   * Passes waiting reads to the apply stage if they need at most {@code index}, which that stage
-   * may apply.
-   */
+  /// Passes waiting reads to the apply stage if they need at most `index`, which that stage may
+  /// apply.
   public void releaseUpTo(long index) {
     applicableIndex = index;
     while (!awaitingCommit.isEmpty() && awaitingCommit.element().index() <= index) {
@@ -336,7 +320,7 @@ public final class ReadTracker {
 
   // ---- deadlines and shutdown
 
-  /** Refuses expired reads. Returns the next deadline, or {@link DeadlineTimer#NEVER}. */
+  /// Refuses expired reads. Returns the next deadline, or [DeadlineTimer#NEVER].
   public long expire(long now) {
     long applied = lastApplied.getAsLong();
     String noQuorum = "no quorum confirmed the read in time";
@@ -404,7 +388,7 @@ public final class ReadTracker {
     return queries.stream().allMatch(Query::isCompleted);
   }
 
-  /** The number of submitted batches that are still tracked. */
+  /// The number of submitted batches that are still tracked.
   int trackedBatches() {
     return unconfirmed.size() + confirmed.size();
   }
@@ -418,10 +402,9 @@ public final class ReadTracker {
     queries.forEach(query -> outcomes.refuseAndSettle(query, refusal));
   }
 
-  /**
-   * Refuses the remote reads that this former leader confirmed but has not started. Its state
-   * machine may be stuck, and their clients would otherwise wait here instead of at the new leader.
-   */
+  /// Refuses the remote reads that this former leader confirmed but has not started. Its state
+  /// machine may be stuck, and their clients would otherwise wait here instead of at the new
+  /// leader.
   public void onLeadershipLost() {
     for (List<Query> queries : confirmed) {
       for (Query query : queries) {
@@ -432,12 +415,12 @@ public final class ReadTracker {
     }
   }
 
-  /** Refuses the reads that the apply stage had queued before it gave up a damaged database. */
+  /// Refuses the reads that the apply stage had queued before it gave up a damaged database.
   public void onHealingStarted() {
     confirmed.forEach(queries -> queries.forEach(query -> outcomes.refused(query, HEALING)));
   }
 
-  /** Refuses the reads that the apply stage has queued and all later ones, or ends that if null. */
+  /// Refuses the reads that the apply stage has queued and all later ones, or ends that if null.
   public void setSuspended(@Nullable Refusal refusal) {
     suspension = refusal;
     if (refusal != null) {
@@ -445,14 +428,14 @@ public final class ReadTracker {
     }
   }
 
-  /** Refuses the member reads that wait for a read index or a commit, which will never come. */
+  /// Refuses the member reads that wait for a read index or a commit, which will never come.
   public void onRemoved(Refusal refusal) {
     requestedAt.keySet().forEach(ticket -> refuse(remove(ticket), refusal));
     awaitingCommit.forEach(read -> outcomes.refuseAndSettle(read.query(), refusal));
     awaitingCommit.clear();
   }
 
-  /** Refuses every outstanding read. */
+  /// Refuses every outstanding read.
   public void stop(Refusal refusal) {
     unconfirmed.values().forEach(queries -> refuse(queries, refusal));
     confirmed.forEach(queries -> refuse(queries, refusal));

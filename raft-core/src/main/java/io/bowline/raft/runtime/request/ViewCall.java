@@ -6,15 +6,13 @@ import java.util.concurrent.Callable;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One call of a query handler on a point-in-time view. The apply stage opens the view, and then
- * hands this object to the thread that calls the handler and closes the view.
- *
- * @param <V> the view type
- * @param <T> the result type
- */
+/// One call of a query handler on a point-in-time view. The apply stage opens the view, and then
+/// hands this object to the thread that calls the handler and closes the view.
+///
+/// @param <V> the view type
+/// @param <T> the result type
 public final class ViewCall<V extends AutoCloseable, T> implements Callable<T> {
-  /** Computes the result from an open view. */
+  /// Computes the result from an open view.
   public interface Reader<V, T> {
     T read(V view, BooleanSupplier cancelled) throws Exception;
   }
@@ -30,7 +28,7 @@ public final class ViewCall<V extends AutoCloseable, T> implements Callable<T> {
     this.reader = reader;
   }
 
-  /** Opens the view. {@link #call} throws any failure, so that it counts as the handler's. */
+  /// Opens the view. [#call] throws any failure, so that it counts as the handler's.
   void open(BooleanSupplier isCancelled) {
     cancelled = isCancelled;
     try {

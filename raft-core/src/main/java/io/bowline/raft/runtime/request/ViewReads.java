@@ -10,26 +10,22 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs the reads whose handlers use a point-in-time view, so that they do not hold up writes.
- *
- * <ol>
- *   <li>The apply stage opens the view once the read's index is applied and fewer than 16 views are
- *       open. The view therefore shows at least the state that the read mode requires.
- *   <li>The {@code READ} executor calls the handler, unless the read is cancelled by then.
- *   <li>The same task closes the view, delivers the result and releases the admission capacity.
- * </ol>
- *
- * <p>Only that task closes a view, because closing a native view under its reader can crash the
- * JVM. A restore or a close calls {@link #cancelAll} and waits. The result of a cancelled handler
- * may be partial, so it is never delivered.
- *
- * <p>Thread-safe. User code never runs under this object's lock.
- */
+/// Runs the reads whose handlers use a point-in-time view, so that they do not hold up writes.
+///
+/// 1. The apply stage opens the view once the read's index is applied and fewer than 16 views are
+///    open. The view therefore shows at least the state that the read mode requires.
+/// 2. The `READ` executor calls the handler, unless the read is cancelled by then.
+/// 3. The same task closes the view, delivers the result and releases the admission capacity.
+///
+/// Only that task closes a view, because closing a native view under its reader can crash the JVM.
+/// A restore or a close calls [#cancelAll] and waits. The result of a cancelled handler may be
+/// partial, so it is never delivered.
+///
+/// Thread-safe. User code never runs under this object's lock.
 public final class ViewReads {
   static final int MAX_OPEN_VIEWS = 16;
 
-  /** Leaves most of the limit on waiting reads to those that need no view. */
+  /// Leaves most of the limit on waiting reads to those that need no view.
   static final int MAX_WAITING_SCANS = 1024;
 
   private static final Refusal ABANDONED =
@@ -39,13 +35,13 @@ public final class ViewReads {
   private final AdmissionControl admission;
   private final Runnable onViewClosed;
 
-  /** The reads that wait for a view. Confined to the apply stage. */
+  /// The reads that wait for a view. Confined to the apply stage.
   final FairReadQueue waiting = new FairReadQueue();
 
-  /** The reads whose views are not closed yet. Guarded by this. */
+  /// The reads whose views are not closed yet. Guarded by this.
   private final List<Read> open = new ArrayList<>(0);
 
-  /** The actions that wait until {@link #open} is empty. Guarded by this. */
+  /// The actions that wait until [#open] is empty. Guarded by this.
   private final List<Runnable> whenClosed = new ArrayList<>(0);
 
   private volatile boolean draining;
@@ -57,7 +53,7 @@ public final class ViewReads {
     this.onViewClosed = onViewClosed;
   }
 
-  /** Queues a read until a view is free. On the apply stage. */
+  /// Queues a read until a view is free. On the apply stage.
   void add(Query query, CompletionBatch outcomes) {
     if (!query.isWatch && waiting.others.size() >= MAX_WAITING_SCANS) {
       shed(query, outcomes);
@@ -75,7 +71,7 @@ public final class ViewReads {
     outcomes.settle(query);
   }
 
-  /** Opens views for waiting reads, and queues their handlers. On the apply stage. */
+  /// Opens views for waiting reads, and queues their handlers. On the apply stage.
   void startWaiting(long lastApplied, CompletionBatch outcomes) {
     for (int free = MAX_OPEN_VIEWS - openViews(); free > 0 && !waiting.isEmpty(); ) {
       Query query = waiting.remove();
@@ -105,15 +101,13 @@ public final class ViewReads {
     return open.size();
   }
 
-  /** Whether {@link #cancelAll} is waiting for a handler to return. */
+  /// Whether [#cancelAll] is waiting for a handler to return.
   public boolean isDraining() {
     return draining;
   }
 
-  /**
-   * Refuses all reads in progress, and runs the action once their views are closed. Called by the
-   * apply stage, or after it has stopped.
-   */
+  /// Refuses all reads in progress, and runs the action once their views are closed. Called by the
+  /// apply stage, or after it has stopped.
   public void cancelAll(Refusal refusal, Runnable then) {
     List<Read> reads;
     synchronized (this) {
@@ -131,7 +125,7 @@ public final class ViewReads {
     }
   }
 
-  /** Forgets a read, and returns the actions that waited for the last view to close. */
+  /// Forgets a read, and returns the actions that waited for the last view to close.
   private synchronized List<Runnable> onClosed(Read read) {
     open.remove(read);
     if (!open.isEmpty() || !draining) {

@@ -21,57 +21,53 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Remembers the topics that watchers wait on, and notifies them when a matching key is signalled.
- *
- * <p>A <em>registration</em> is a topic of one subscriber, which is a client connection or a local
- * watch. The apply stage adds it at the state that the query sees, so no signal can fall between
- * the two. Invariant: a registration ends with a notice, unless its subscriber is gone. Notices are
- * only hints, so an extra one costs a read and does no harm.
- *
- * <p>If a client's registration serves one small query, a signal starts a {@link Recheck} instead
- * of ending it. The notice then carries the reply, which saves the client a round trip.
- *
- * <p>All registrations end when signals might be missed: after a restore, and when the node stops
- * serving. Clients cannot register until it serves again, so they move to another member.
- *
- * <p>Thread-safe, because the apply stage may be the reason why the node does not serve. Notices
- * are sent outside the lock.
- */
+/// Remembers the topics that watchers wait on, and notifies them when a matching key is signalled.
+///
+/// A *registration* is a topic of one subscriber, which is a client connection or a local watch.
+/// The apply stage adds it at the state that the query sees, so no signal can fall between the two.
+/// Invariant: a registration ends with a notice, unless its subscriber is gone. Notices are only
+/// hints, so an extra one costs a read and does no harm.
+///
+/// If a client's registration serves one small query, a signal starts a [Recheck] instead of ending
+/// it. The notice then carries the reply, which saves the client a round trip.
+///
+/// All registrations end when signals might be missed: after a restore, and when the node stops
+/// serving. Clients cannot register until it serves again, so they move to another member.
+///
+/// Thread-safe, because the apply stage may be the reason why the node does not serve. Notices are
+/// sent outside the lock.
 public final class WatchRegistry {
   static final int MAX_REGISTRATIONS = 65_536;
   static final int MAX_HOST_REGISTRATIONS = 262_144;
 
-  /** How often registrations are checked for expiry, while there are any. */
+  /// How often registrations are checked for expiry, while there are any.
   static final long SWEEP_NANOS = 10_000_000_000L;
 
-  /** Bounds the memory of a {@link Recheck}. */
+  /// Bounds the memory of a [Recheck].
   private static final int MAX_RECHECK_QUERY_BYTES = 256;
 
-  /** Further watches get a plain notice, so that rechecks leave capacity for other reads. */
+  /// Further watches get a plain notice, so that rechecks leave capacity for other reads.
   private static final int MAX_QUEUED_RECHECKS = 1024;
 
-  /** Repeats a client's query on its behalf. */
+  /// Repeats a client's query on its behalf.
   public static final class Recheck {
     private final Payload query;
     private final LongConsumer start;
 
-    /** Whether a read is queued that will see every signal so far. */
+    /// Whether a read is queued that will see every signal so far.
     private boolean isQueued;
 
-    /**
-     * {@code start} receives the time, and queues the read. The read calls {@link #onDequeued}, and
-     * ends the registration unless it finds that the reply is not ready.
-     */
+    /// `start` receives the time, and queues the read. The read calls [#onDequeued], and ends the
+    /// registration unless it finds that the reply is not ready.
     public Recheck(Payload query, LongConsumer start) {
       this.query = query;
       this.start = start;
     }
   }
 
-  /** Receives the notices of one subscriber. Must not block. */
+  /// Receives the notices of one subscriber. Must not block.
   private interface Notifier {
-    /** Reports that these registrations have ended. An empty list stands for all of them. */
+    /// Reports that these registrations have ended. An empty list stands for all of them.
     void send(List<String> topics);
   }
 
@@ -79,10 +75,10 @@ public final class WatchRegistry {
     final Object key;
     final Notifier notifier;
 
-    /** When the registration of each topic expires. */
+    /// When the registration of each topic expires.
     final Map<String, Long> expiries = new LinkedHashMap<>(2);
 
-    /** Has a topic only if all watches of its registration have the same query. */
+    /// Has a topic only if all watches of its registration have the same query.
     final Map<String, Recheck> rechecks = new LinkedHashMap<>(0);
 
     Subscriber(Object key, Notifier notifier) {
@@ -95,15 +91,13 @@ public final class WatchRegistry {
   private final NodeMetrics metrics;
   private final AtomicInteger hostSize;
 
-  /** This registry until it closes. A connection may outlive the node, and must not retain it. */
+  /// This registry until it closes. A connection may outlive the node, and must not retain it.
   private final AtomicReference<@Nullable WatchRegistry> whileOpen = new AtomicReference<>(this);
 
   // Guarded by this.
   private final Map<String, Set<Subscriber>> byTopic = new LinkedHashMap<>();
 
-  /**
-   * Contains the length of every topic in {@link #byTopic}. It is reset only when that is empty.
-   */
+  /// Contains the length of every topic in [#byTopic]. It is reset only when that is empty.
   private final BitSet topicLengths = new BitSet(0);
 
   private final Map<Object, Subscriber> subscribers = new LinkedHashMap<>();
@@ -115,10 +109,10 @@ public final class WatchRegistry {
   private boolean serving;
   private boolean ended;
 
-  /** The number of registrations. Written under the lock. */
+  /// The number of registrations. Written under the lock.
   private volatile int size;
 
-  /** Whether {@link #flush} has notices to send or a new size to publish. */
+  /// Whether [#flush] has notices to send or a new size to publish.
   private volatile boolean changed;
 
   public WatchRegistry(NodeEnvironment environment, NodeMetrics metrics, AtomicInteger hostSize) {
@@ -129,7 +123,7 @@ public final class WatchRegistry {
 
   // ---- registering
 
-  /** Registers a client's topic, or returns the refusal. Called by the apply stage. */
+  /// Registers a client's topic, or returns the refusal. Called by the apply stage.
   public @Nullable Refusal register(
       GroupId group, ReplyBuffer replies, String topic, long waitNanos, Recheck recheck) {
     ClientHandshakes connection = replies.connection();
@@ -176,7 +170,7 @@ public final class WatchRegistry {
     }
   }
 
-  /** Counts a local watch until {@link #remove}, or returns the refusal. */
+  /// Counts a local watch until [#remove], or returns the refusal.
   public synchronized @Nullable Refusal admitLocal(Runnable wake) {
     if (localWatches.size() == WatchProtocol.MAX_WATCHES_PER_CALLER) {
       return overloaded(WatchProtocol.MAX_WATCHES_PER_CALLER);
@@ -185,10 +179,8 @@ public final class WatchRegistry {
     return null;
   }
 
-  /**
-   * Registers the topic of a local watch, or returns the refusal. Such a watch has no other member
-   * to move to, so it may wait on a node that does not serve. Called by the apply stage.
-   */
+  /// Registers the topic of a local watch, or returns the refusal. Such a watch has no other member
+  /// to move to, so it may wait on a node that does not serve. Called by the apply stage.
   public synchronized @Nullable Refusal registerLocal(Runnable wake, String topic, long waitNanos) {
     return ended || !localWatches.contains(wake)
         ? new Refusal.Unconfirmed("the node is closing or was removed")
@@ -240,7 +232,7 @@ public final class WatchRegistry {
     return subscriber != null && subscriber.expiries.containsKey(topic);
   }
 
-  /** Ends a client's registration. The notice makes any watch that still needs it read again. */
+  /// Ends a client's registration. The notice makes any watch that still needs it read again.
   public void release(ClientHandshakes connection, String topic) {
     synchronized (this) {
       if (isRegistered(connection, topic)) {
@@ -250,14 +242,14 @@ public final class WatchRegistry {
     flush();
   }
 
-  /** Ends a client's registration. The caller sends the notice, with the reply that is ready. */
+  /// Ends a client's registration. The caller sends the notice, with the reply that is ready.
   public synchronized void releaseSilently(ClientHandshakes connection, String topic) {
     if (isRegistered(connection, topic)) {
       unregister(Objects.requireNonNull(subscribers.get(connection)), topic);
     }
   }
 
-  /** Forgets a closed connection or a finished local watch. */
+  /// Forgets a closed connection or a finished local watch.
   public void remove(Object key) {
     synchronized (this) {
       localWatches.remove(key);
@@ -284,26 +276,23 @@ public final class WatchRegistry {
     resize(-1);
   }
 
-  /** Whether any watcher waits on this node. */
+  /// Whether any watcher waits on this node.
   public boolean hasRegistrations() {
     return size > 0;
   }
 
   // ---- notifying
 
-  /**
-   * Ends or rechecks the registrations whose topic is a prefix of the key. Called by the apply
-   * stage.
-   */
+  /// Ends or rechecks the registrations whose topic is a prefix of the key. Called by the apply
+  /// stage.
   public void signal(String key) {
     if (size > 0) {
       endMatching(key);
     }
   }
 
-  /**
-   * Looks up only the prefixes that have a topic's length, so the number of topics does not matter.
-   */
+  /// Looks up only the prefixes that have a topic's length, so the number of topics does not
+  /// matter.
   private synchronized void endMatching(String key) {
     for (int length = topicLengths.previousSetBit(key.length());
         length >= 0;
@@ -328,7 +317,7 @@ public final class WatchRegistry {
     }
   }
 
-  /** Records that a recheck was refused, or starts at the present state. */
+  /// Records that a recheck was refused, or starts at the present state.
   public synchronized void onDequeued(Recheck recheck) {
     if (recheck.isQueued) {
       recheck.isQueued = false;
@@ -341,7 +330,7 @@ public final class WatchRegistry {
     unsent.computeIfAbsent(subscriber, _ -> new ArrayList<>()).add(topic);
   }
 
-  /** Sends the notices and starts the rechecks. The apply stage calls it after each iteration. */
+  /// Sends the notices and starts the rechecks. The apply stage calls it after each iteration.
   public void flush() {
     if (!changed) {
       return;
@@ -366,7 +355,7 @@ public final class WatchRegistry {
     } while (published != size);
   }
 
-  /** Ends all registrations. */
+  /// Ends all registrations.
   public void notifyEveryone() {
     List<Subscriber> all;
     synchronized (this) {
@@ -382,7 +371,7 @@ public final class WatchRegistry {
     flush();
   }
 
-  /** Records whether the node serves its group. */
+  /// Records whether the node serves its group.
   public void setServing(boolean isServing) {
     synchronized (this) {
       serving = isServing;
@@ -392,10 +381,8 @@ public final class WatchRegistry {
     }
   }
 
-  /**
-   * Refuses all later registrations, because the node has stopped or was removed. Also wakes the
-   * local watches that wait to repeat a refused read, because their timers may never fire.
-   */
+  /// Refuses all later registrations, because the node has stopped or was removed. Also wakes the
+  /// local watches that wait to repeat a refused read, because their timers may never fire.
   public void close() {
     List<Runnable> local;
     synchronized (this) {
@@ -421,7 +408,7 @@ public final class WatchRegistry {
     }
   }
 
-  /** Sends notices for expired registrations too, because the watcher's clock may be slower. */
+  /// Sends notices for expired registrations too, because the watcher's clock may be slower.
   private void sweep() {
     synchronized (this) {
       long now = environment.nanoTime();

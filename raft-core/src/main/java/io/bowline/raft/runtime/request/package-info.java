@@ -1,4 +1,4 @@
-/** Owns proposals, reads and admin requests, from admission until their outcome. */
+/// Owns proposals, reads and admin requests, from admission until their outcome.
 @NullMarked
 package io.bowline.raft.runtime.request;
 

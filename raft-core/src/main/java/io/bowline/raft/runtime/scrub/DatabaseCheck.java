@@ -9,13 +9,11 @@ import java.nio.file.Path;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Gives a state machine's database its turn in a pass of the {@link Scrubber}. The {@link
- * DatabaseScan} reads, keeps the rate and reports errors by itself. This check only follows its
- * progress, so that the host scrubs nothing else meanwhile.
- */
+/// Gives a state machine's database its turn in a pass of the [Scrubber]. The [DatabaseScan] reads,
+/// keeps the rate and reports errors by itself. This check only follows its progress, so that the
+/// host scrubs nothing else meanwhile.
 final class DatabaseCheck implements StoredFile {
-  /** A stuck state machine must not keep the scrubber from the host's other files. */
+  /// A stuck state machine must not keep the scrubber from the host's other files.
   private static final long MAX_STALL_NANOS = 60_000_000_000L;
 
   private final GroupId group;
@@ -33,7 +31,7 @@ final class DatabaseCheck implements StoredFile {
     this.bytesPerSecond = bytesPerSecond;
   }
 
-  /** Only a name, because the node does not know where the database is. */
+  /// Only a name, because the node does not know where the database is.
   @Override
   public Path path() {
     return Path.of("database of " + group);
@@ -57,7 +55,7 @@ final class DatabaseCheck implements StoredFile {
     return new Verified(end, hasEnded);
   }
 
-  /** Needs no step, because {@link #verify} never fails. */
+  /// Needs no step, because [#verify] never fails.
   @Override
   public Map<GroupId, Long> repair() {
     return Map.of();

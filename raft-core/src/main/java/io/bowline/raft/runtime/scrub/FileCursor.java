@@ -6,9 +6,9 @@ import io.bowline.raft.storage.StoredFile;
 import java.io.IOException;
 import java.util.function.Consumer;
 
-/** The next part of a file to verify. */
+/// The next part of a file to verify.
 record FileCursor(ScrubTarget target, StoredFile file, long offset) {
-  /** Verifies the part. A failure counts only if a second read fails too. */
+  /// Verifies the part. A failure counts only if a second read fails too.
   StoredFile.Verified verify() throws IOException {
     try {
       return file.verify(offset);
@@ -22,7 +22,7 @@ record FileCursor(ScrubTarget target, StoredFile file, long offset) {
     }
   }
 
-  /** Updates a counter of one replica, so that a sum over groups counts a shared file once. */
+  /// Updates a counter of one replica, so that a sum over groups counts a shared file once.
   void count(Consumer<NodeMetrics> update) {
     target.replicas().stream().findFirst().ifPresent(replica -> replica.report(update));
   }

@@ -16,22 +16,20 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/**
- * Tracks corrupt files until they are repaired. Each round verifies the corrupt part again and, if
- * it still fails, repeats the request for the next step. No progress is stored, so a step that
- * fails or is overtaken by ordinary compaction needs no special handling.
- *
- * <p>Owned by the {@link Scrubber}. Not thread-safe.
- */
+/// Tracks corrupt files until they are repaired. Each round verifies the corrupt part again and, if
+/// it still fails, repeats the request for the next step. No progress is stored, so a step that
+/// fails or is overtaken by ordinary compaction needs no special handling.
+///
+/// Owned by the [Scrubber]. Not thread-safe.
 final class RepairTracker {
   private static final long MIN_DELAY_NANOS = 100_000_000L;
   private static final long MAX_DELAY_NANOS = 10_000_000_000L;
   private static final String IN_PROGRESS = "A repair is in progress";
 
-  /** After this time, a repair without a known obstacle reports the step that it waits for. */
+  /// After this time, a repair without a known obstacle reports the step that it waits for.
   private static final long SLOW_REPAIR_NANOS = 60_000_000_000L;
 
-  /** Further corrupt files are found again by a later pass. */
+  /// Further corrupt files are found again by a later pass.
   private static final int MAX_REPAIRS = 256;
 
   private record Repair(FileCursor cursor, String finding, long sinceNanos, String state) {
@@ -64,7 +62,7 @@ final class RepairTracker {
     return repairs.values().stream().map(Repair::describe);
   }
 
-  /** Returns the time until the next round, or {@link Long#MAX_VALUE} if no file is corrupt. */
+  /// Returns the time until the next round, or [Long#MAX_VALUE] if no file is corrupt.
   long nanosUntilDue() {
     return repairs.isEmpty() ? Long.MAX_VALUE : nextRoundNanos - environment.nanoTime();
   }
@@ -130,7 +128,7 @@ final class RepairTracker {
     }
   }
 
-  /** Returns the state of the repair, for the operator. */
+  /// Returns the state of the repair, for the operator.
   private static String requestNextStep(FileCursor cursor, boolean isSlow) {
     Map<GroupId, Long> snapshots;
     try {
@@ -164,7 +162,7 @@ final class RepairTracker {
     return "Group '" + group + "' blocks the repair, because " + obstacle;
   }
 
-  /** Stores the repair, and reports it if it is new or its state has changed. */
+  /// Stores the repair, and reports it if it is new or its state has changed.
   private void update(Repair repair) {
     if (!repair.equals(repairs.put(repair.cursor().file().path(), repair))) {
       String text = repair.describe() + "; see docs/operations/damaged-log.md";
@@ -173,7 +171,7 @@ final class RepairTracker {
     }
   }
 
-  /** Publishes, for each replica of these targets, on how many corrupt files it depends. */
+  /// Publishes, for each replica of these targets, on how many corrupt files it depends.
   private void publishGauges(ScrubTarget... targets) {
     Map<ReplicaRepairer, Integer> counts = new LinkedHashMap<>();
     for (ScrubTarget target : targets) {

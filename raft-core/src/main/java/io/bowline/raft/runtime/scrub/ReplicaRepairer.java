@@ -19,14 +19,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Connects one replica to the host's {@link Scrubber}. It lists the replica's files, reports
- * findings, and makes corrupt entries unnecessary by taking a snapshot and compacting the log.
- *
- * <p>Thread-safe, except where noted. Listing and reporting do not wake a quiescent group.
- */
+/// Connects one replica to the host's [Scrubber]. It lists the replica's files, reports findings,
+/// and makes corrupt entries unnecessary by taking a snapshot and compacting the log.
+///
+/// Thread-safe, except where noted. Listing and reporting do not wake a quiescent group.
 public final class ReplicaRepairer implements ScrubTarget {
-  /** How long a leader's log reads may keep failing, not counting the time to write a snapshot. */
+  /// How long a leader's log reads may keep failing, not counting the time to write a snapshot.
   private static final long READ_FAILURE_LIMIT_NANOS = 30_000_000_000L;
 
   private final GroupId group;
@@ -45,7 +43,7 @@ public final class ReplicaRepairer implements ScrubTarget {
   private volatile boolean snapshotPending;
   private volatile @Nullable String snapshotFailure;
 
-  /** The highest index up to which a repair has requested compaction. */
+  /// The highest index up to which a repair has requested compaction.
   private volatile long discardedIndex;
 
   // The current series of failed log reads. Owned by the Raft stage.
@@ -74,7 +72,7 @@ public final class ReplicaRepairer implements ScrubTarget {
     this.lastFailureNanos = environment.nanoTime() - READ_FAILURE_LIMIT_NANOS;
   }
 
-  /** Sets the scrubber that investigates this replica's failed reads. */
+  /// Sets the scrubber that investigates this replica's failed reads.
   public void attachTo(Scrubber scrubber) {
     scrubBytesPerSecond = scrubber.bytesPerSecond();
     verifySoon = () -> storage.storedFiles().forEach(file -> scrubber.verifySoon(this, file));
@@ -116,14 +114,12 @@ public final class ReplicaRepairer implements ScrubTarget {
     writer.requestIdleCall();
   }
 
-  /**
-   * Starts taking a snapshot, after which the log is compacted up to {@code index}. An existing
-   * snapshot is not trusted for this, because it is on the same disk and may be corrupt too. Called
-   * only by the scrubber.
-   *
-   * @param index 0 if only the snapshot is needed
-   * @return the obstacle to the repair, or null if there is none
-   */
+  /// Starts taking a snapshot, after which the log is compacted up to `index`. An existing snapshot
+  /// is not trusted for this, because it is on the same disk and may be corrupt too. Called only by
+  /// the scrubber.
+  ///
+  /// @param index 0 if only the snapshot is needed
+  /// @return the obstacle to the repair, or null if there is none
   @Nullable String snapshotAndCompact(long index) {
     if (isRemoved.getAsBoolean() && (!supportsSnapshots || apply.lastApplied() < index)) {
       // No leader will ever tell it what is committed. Its entries must not simply be dropped,
@@ -146,11 +142,9 @@ public final class ReplicaRepairer implements ScrubTarget {
     return snapshotFailure;
   }
 
-  /**
-   * Takes a snapshot so that the log can be compacted. The log is normally kept from the older
-   * snapshot, which an idle replica would never replace. If no entry was applied since the newest
-   * one, that fallback is therefore given up.
-   */
+  /// Takes a snapshot so that the log can be compacted. The log is normally kept from the older
+  /// snapshot, which an idle replica would never replace. If no entry was applied since the newest
+  /// one, that fallback is therefore given up.
   public void shrinkLog() {
     SnapshotFiles snapshots = storage.snapshots();
     List<EntryId> before = snapshots.kept();
@@ -165,7 +159,7 @@ public final class ReplicaRepairer implements ScrubTarget {
         });
   }
 
-  /** The snapshot of an earlier repair may have been found corrupt since. */
+  /// The snapshot of an earlier repair may have been found corrupt since.
   private boolean hasSnapshotAtOrAfter(long index) {
     return storage.snapshots().kept().stream().anyMatch(last -> last.index() >= index);
   }
@@ -186,12 +180,10 @@ public final class ReplicaRepairer implements ScrubTarget {
     snapshotPending = false;
   }
 
-  /**
-   * Starts a repair after the leader failed to read entries for a follower, which will then receive
-   * a snapshot instead. Called by the Raft stage.
-   *
-   * @return false if no snapshot can replace the entries, or if reads have failed for too long
-   */
+  /// Starts a repair after the leader failed to read entries for a follower, which will then
+  /// receive a snapshot instead. Called by the Raft stage.
+  ///
+  /// @return false if no snapshot can replace the entries, or if reads have failed for too long
   public boolean tryRepairAfterFailedRead(long firstIndex) {
     long now = environment.nanoTime();
     if (now - lastFailureNanos >= READ_FAILURE_LIMIT_NANOS
@@ -208,7 +200,7 @@ public final class ReplicaRepairer implements ScrubTarget {
     return true;
   }
 
-  /** Updates metrics, unless the node has stopped and may have closed its metrics sink. */
+  /// Updates metrics, unless the node has stopped and may have closed its metrics sink.
   synchronized void report(Consumer<NodeMetrics> update) {
     if (!stopped) {
       update.accept(metrics);
@@ -221,7 +213,7 @@ public final class ReplicaRepairer implements ScrubTarget {
     }
   }
 
-  /** Ends verification and reporting. Called before the storage closes. */
+  /// Ends verification and reporting. Called before the storage closes.
   public synchronized void stop() {
     stopped = true;
   }

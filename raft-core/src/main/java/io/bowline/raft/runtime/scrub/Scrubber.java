@@ -22,17 +22,14 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads all files of a host again and again, to find corruption while the nodes still have the
- * state in memory with which {@link RepairTracker} can repair it.
- *
- * <p>Each iteration verifies one part of one file on the background executor. The host's single
- * scrub timer then delays the next iteration to keep the rate limit. A file in which an ordinary
- * read has failed is verified first and without delay, because a follower or the cleaner is
- * waiting.
- *
- * <p>Public methods are thread-safe. Fields belong to the running iteration, except where noted.
- */
+/// Reads all files of a host again and again, to find corruption while the nodes still have the
+/// state in memory with which [RepairTracker] can repair it.
+///
+/// Each iteration verifies one part of one file on the background executor. The host's single scrub
+/// timer then delays the next iteration to keep the rate limit. A file in which an ordinary read
+/// has failed is verified first and without delay, because a follower or the cleaner is waiting.
+///
+/// Public methods are thread-safe. Fields belong to the running iteration, except where noted.
 public final class Scrubber extends Actor {
   private static final int MAX_REPORTED_PROBLEMS = 16;
   private static final long NANOS_PER_SECOND = 1_000_000_000L;
@@ -54,14 +51,14 @@ public final class Scrubber extends Actor {
   private final Deque<ScrubTarget> remainingTargets = new ArrayDeque<>();
   private final Deque<FileCursor> remainingFiles = new ArrayDeque<>();
 
-  /** Files in which a read has failed, at most one element each. Any thread may add to the map. */
+  /// Files in which a read has failed, at most one element each. Any thread may add to the map.
   private final NavigableMap<Path, FileCursor> suspects =
       Collections.synchronizedNavigableMap(new TreeMap<>());
 
-  /** A series of failed checks of the part at {@code offset}, the latest in {@code pass}. */
+  /// A series of failed checks of the part at `offset`, the latest in `pass`.
   private record ReadError(String text, long pass, long offset, int checks, long sinceNanos) {}
 
-  /** Files that could not be read in the current or the previous pass. */
+  /// Files that could not be read in the current or the previous pass.
   private final Map<Path, ReadError> unreadable = new LinkedHashMap<>();
 
   private long nextStepNanos;
@@ -74,12 +71,10 @@ public final class Scrubber extends Actor {
   private volatile boolean stopped;
   private Runnable cancelTimer = () -> {}; // guarded by this
 
-  /**
-   * Creates a scrubber, which does nothing until {@link #start}.
-   *
-   * @param bytesPerSecond the rate limit, or 0 to verify files only after a failed read
-   * @param pauseNanos the delay before each pass
-   */
+  /// Creates a scrubber, which does nothing until [#start].
+  ///
+  /// @param bytesPerSecond the rate limit, or 0 to verify files only after a failed read
+  /// @param pauseNanos the delay before each pass
   public Scrubber(
       NodeEnvironment environment,
       Supplier<List<ScrubTarget>> targets,
@@ -95,12 +90,12 @@ public final class Scrubber extends Actor {
     this.nextStepNanos = environment.nanoTime() + pauseNanos;
   }
 
-  /** Schedules the first pass. Called once, before any storage is opened. */
+  /// Schedules the first pass. Called once, before any storage is opened.
   public void start() {
     wakeAfter(nanosUntilNextStep());
   }
 
-  /** Cancels the timer and prevents further iterations. */
+  /// Cancels the timer and prevents further iterations.
   public synchronized void stop() {
     stopped = true;
     cancelTimer.run();
@@ -114,7 +109,7 @@ public final class Scrubber extends Actor {
     return status;
   }
 
-  /** Verifies a file ahead of all others, and repairs it if it is corrupt. Does not block. */
+  /// Verifies a file ahead of all others, and repairs it if it is corrupt. Does not block.
   public void verifySoon(ScrubTarget target, StoredFile file) {
     suspects.putIfAbsent(file.path(), new FileCursor(target, file, 0));
     wake();
@@ -191,7 +186,7 @@ public final class Scrubber extends Actor {
         .forEach(replica -> replica.report(NodeMetrics::countScrubPass));
   }
 
-  /** Verifies one part of a file. Returns the next part, or null if there is no more to do. */
+  /// Verifies one part of a file. Returns the next part, or null if there is no more to do.
   private @Nullable FileCursor verify(FileCursor cursor) {
     if (!cursor.target().isOpen() || repairs.contains(cursor.file())) {
       return null;
@@ -241,7 +236,7 @@ public final class Scrubber extends Actor {
     }
   }
 
-  /** Replaces the timer. A delay of {@link Long#MAX_VALUE} only cancels it. */
+  /// Replaces the timer. A delay of [Long#MAX_VALUE] only cancels it.
   private synchronized void wakeAfter(long nanos) {
     cancelTimer.run();
     if (!stopped && nanos != Long.MAX_VALUE) {

@@ -8,11 +8,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 
-/**
- * Verifies one snapshot file. A corrupt one is replaced by taking a new snapshot.
- *
- * @param generation the {@link SnapshotFiles#generation} at which the file was listed
- */
+/// Verifies one snapshot file. A corrupt one is replaced by taking a new snapshot.
+///
+/// @param generation the [SnapshotFiles#generation] at which the file was listed
 record SnapshotCheck(GroupId group, SnapshotFiles files, EntryId last, long generation)
     implements StoredFile {
   @Override

@@ -5,22 +5,18 @@ import java.util.Comparator;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tracks the total size of the replies cached in client sessions, and finds the largest session to
- * evict when the total exceeds its limit.
- *
- * <p>Sessions are sorted by size only once the limit is exceeded. The sorted set is then updated in
- * O(log n) per change, and dropped when the total falls below half of the limit. This amortizes the
- * cost of sorting and avoids any cost at low usage. Results depend only on the sessions, not on
- * when they were sorted.
- *
- * <p>Owned by the apply stage.
- */
+/// Tracks the total size of the replies cached in client sessions, and finds the largest session to
+/// evict when the total exceeds its limit.
+///
+/// Sessions are sorted by size only once the limit is exceeded. The sorted set is then updated in
+/// O(log n) per change, and dropped when the total falls below half of the limit. This amortizes
+/// the cost of sorting and avoids any cost at low usage. Results depend only on the sessions, not
+/// on when they were sorted.
+///
+/// Owned by the apply stage.
 final class ReplySizeTracker {
-  /**
-   * Orders sessions by the size of their cached replies, largest first. Among equal sizes, the
-   * least recently used comes first.
-   */
+  /// Orders sessions by the size of their cached replies, largest first. Among equal sizes, the
+  /// least recently used comes first.
   private static final Comparator<SessionState> LARGEST_FIRST =
       Comparator.<SessionState>comparingLong(session -> -session.bytes)
           .thenComparingLong(session -> session.useOrder);
@@ -29,10 +25,8 @@ final class ReplySizeTracker {
   private @Nullable TreeSet<SessionState> order;
   private long total;
 
-  /**
-   * Creates the tracker. {@code sessions} must be a view that reflects later changes to the session
-   * table.
-   */
+  /// Creates the tracker. `sessions` must be a view that reflects later changes to the session
+  /// table.
   ReplySizeTracker(Collection<SessionState> sessions) {
     this.sessions = sessions;
   }
@@ -41,10 +35,8 @@ final class ReplySizeTracker {
     return total;
   }
 
-  /**
-   * Takes a session out of the size accounting. Must be called before its size or its recency of
-   * use changes, and before it is removed.
-   */
+  /// Takes a session out of the size accounting. Must be called before its size or its recency of
+  /// use changes, and before it is removed.
   void beforeChange(SessionState session) {
     total -= session.bytes;
     if (order != null) {
@@ -52,10 +44,8 @@ final class ReplySizeTracker {
     }
   }
 
-  /**
-   * Puts a session into the size accounting. Must be called after its size or its recency of use
-   * changes, and after it is added.
-   */
+  /// Puts a session into the size accounting. Must be called after its size or its recency of use
+  /// changes, and after it is added.
   void afterChange(SessionState session, long allowed) {
     total += session.bytes;
     if (order != null) {
@@ -66,7 +56,7 @@ final class ReplySizeTracker {
     }
   }
 
-  /** Returns the largest session other than the given one, or null if no other has reply bytes. */
+  /// Returns the largest session other than the given one, or null if no other has reply bytes.
   @Nullable SessionState largestExcept(@Nullable SessionState excluded) {
     TreeSet<SessionState> largestFirst = order;
     if (largestFirst == null) {

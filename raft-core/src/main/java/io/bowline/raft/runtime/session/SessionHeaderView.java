@@ -4,12 +4,10 @@ import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.protocol.SessionHeader;
 import io.bowline.raft.protocol.SessionKey;
 
-/**
- * A reusable holder for the fields of a {@link SessionHeader}, so that applying a command allocates
- * neither a header nor a key. The next {@link #read} overwrites it, so it must not be retained.
- *
- * <p>Owned by the apply stage.
- */
+/// A reusable holder for the fields of a [SessionHeader], so that applying a command allocates
+/// neither a header nor a key. The next [#read] overwrites it, so it must not be retained.
+///
+/// Owned by the apply stage.
 public final class SessionHeaderView {
   private long session;
   private long keyHigh;
@@ -27,7 +25,7 @@ public final class SessionHeaderView {
     return view;
   }
 
-  /** Reads the header of the cursor's current entry, as {@link SessionHeader#encode} wrote it. */
+  /// Reads the header of the cursor's current entry, as [SessionHeader#encode] wrote it.
   public void read(EntryBatch.Cursor entry) {
     session = entry.payloadLong(0);
     keyHigh = entry.payloadLong(Long.BYTES);

@@ -10,20 +10,18 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Indexes the sessions of authenticated clients by client name and order of last use, so that a
- * full session table can evict from the client that has the most. The index is derived entirely
- * from the sessions, so it is not stored.
- *
- * <p>Owned by the apply stage.
- */
+/// Indexes the sessions of authenticated clients by client name and order of last use, so that a
+/// full session table can evict from the client that has the most. The index is derived entirely
+/// from the sessions, so it is not stored.
+///
+/// Owned by the apply stage.
 final class SessionNameIndex {
   private final Map<String, SequencedSet<SessionState>> byName = new LinkedHashMap<>();
 
-  /** The client names, grouped by their number of sessions. */
+  /// The client names, grouped by their number of sessions.
   private final TreeMap<Integer, Set<String>> byCount = new TreeMap<>();
 
-  /** Adds a session as the most recently used one of its client. */
+  /// Adds a session as the most recently used one of its client.
   void add(SessionState session) {
     if (session.isNamed()) {
       SequencedSet<SessionState> all =
@@ -52,11 +50,9 @@ final class SessionNameIndex {
     }
   }
 
-  /**
-   * Chooses a session to evict: the least recently used one among the clients that have the most
-   * sessions. Returns null if no session has a client name. {@code oldest} is the least recently
-   * used of all sessions.
-   */
+  /// Chooses a session to evict: the least recently used one among the clients that have the most
+  /// sessions. Returns null if no session has a client name. `oldest` is the least recently used of
+  /// all sessions.
   @Nullable SessionState evictionCandidate(SessionState oldest) {
     if (byCount.isEmpty()) {
       return null;

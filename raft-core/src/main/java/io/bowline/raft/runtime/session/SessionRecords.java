@@ -15,15 +15,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Converts changes to the client sessions into key-value records, which a state machine that
- * persists its own state stores for the library. Each session and each cached reply has its own
- * record, so a command writes two small records however many replies its session holds.
- *
- * <p>Owned by the apply stage.
- */
+/// Converts changes to the client sessions into key-value records, which a state machine that
+/// persists its own state stores for the library. Each session and each cached reply has its own
+/// record, so a command writes two small records however many replies its session holds.
+///
+/// Owned by the apply stage.
 public final class SessionRecords {
-  /** Ignores all changes. Used when the state machine is not durable. */
+  /// Ignores all changes. Used when the state machine is not durable.
   static final SessionRecords NONE = new SessionRecords(false);
 
   static final byte SESSION = 2;
@@ -33,10 +31,10 @@ public final class SessionRecords {
 
   private final boolean enabled;
 
-  /** Modified sessions by ID, so that each is written once per batch. */
+  /// Modified sessions by ID, so that each is written once per batch.
   private final Map<Long, SessionState> changed = new LinkedHashMap<>();
 
-  /** Pending reply writes and deletions, and session deletions. */
+  /// Pending reply writes and deletions, and session deletions.
   private final Map<RecordKey, StateRecord> records = new LinkedHashMap<>();
 
   private record RecordKey(byte kind, long session, long sequence) {
@@ -53,7 +51,7 @@ public final class SessionRecords {
     this(true);
   }
 
-  /** Marks a session as modified: it was opened or used, or its client acknowledged replies. */
+  /// Marks a session as modified: it was opened or used, or its client acknowledged replies.
   void markChanged(SessionState session) {
     if (enabled) {
       changed.put(session.id, session);
@@ -67,7 +65,7 @@ public final class SessionRecords {
     }
   }
 
-  /** Deletes the session's replies below the given sequence number. */
+  /// Deletes the session's replies below the given sequence number.
   void deleteRepliesBelow(SessionState session, long wanted) {
     if (enabled) {
       for (long next = session.lowestWanted; next < wanted && next <= session.highest(); next++) {
@@ -90,7 +88,7 @@ public final class SessionRecords {
     records.put(name, StateRecord.delete(name.key()));
   }
 
-  /** Returns and clears the changes since the last call. */
+  /// Returns and clears the changes since the last call.
   public List<StateRecord> drain() {
     List<StateRecord> all = new ArrayList<>(records.values());
     for (SessionState session : changed.values()) {
@@ -128,7 +126,7 @@ public final class SessionRecords {
 
   // ---- loading
 
-  /** A stored session, with its replies in sequence order. */
+  /// A stored session, with its replies in sequence order.
   record StoredSession(
       long id,
       SessionOpening opening,
@@ -137,11 +135,9 @@ public final class SessionRecords {
       long lowestWanted,
       List<Reply> replies) {}
 
-  /**
-   * Decodes the sessions in the records, least recently used first.
-   *
-   * @throws IllegalArgumentException if a record is malformed
-   */
+  /// Decodes the sessions in the records, least recently used first.
+  ///
+  /// @throws IllegalArgumentException if a record is malformed
   static List<StoredSession> read(List<StateRecord> stored) {
     Map<Long, StoredSession> sessions = new LinkedHashMap<>();
     for (StateRecord record : stored) {
@@ -177,7 +173,7 @@ public final class SessionRecords {
     return record.key().length > 0 && record.key()[0] == kind;
   }
 
-  /** Returns the session ID and sequence number in a record's key. */
+  /// Returns the session ID and sequence number in a record's key.
   private static ByteBuffer keyFields(StateRecord record) {
     byte[] key = record.key();
     if (key.length < KEY_BYTES) {
@@ -187,7 +183,7 @@ public final class SessionRecords {
     return ByteBuffer.wrap(key).position(1);
   }
 
-  /** Returns the record's value as a little-endian buffer. The record must not be a deletion. */
+  /// Returns the record's value as a little-endian buffer. The record must not be a deletion.
   public static ByteBuffer value(StateRecord record) {
     byte[] value = record.value();
     if (value == null) {

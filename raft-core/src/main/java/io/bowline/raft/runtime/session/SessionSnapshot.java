@@ -15,30 +15,24 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The client sessions of a group at one index, least recently used first, as stored in a snapshot
- * (docs/design/formats.md). Immutable: it shares the arrays of cached replies with the live session
- * table, which copies an array before modifying it.
- */
+/// The client sessions of a group at one index, least recently used first, as stored in a snapshot
+/// (docs/design/formats.md). Immutable: it shares the arrays of cached replies with the live
+/// session table, which copies an array before modifying it.
 public final class SessionSnapshot {
   static final int MAX_REPLIES = 1 << 20;
 
-  /** Keeps every sequence number of a session below {@link Long#MAX_VALUE}, so that loops end. */
+  /// Keeps every sequence number of a session below [Long#MAX_VALUE], so that loops end.
   static final long MAX_LOWEST_WANTED = Long.MAX_VALUE - MAX_REPLIES;
 
   private static final int MAX_REPLY_BYTES = 1 << 30;
   private static final int UNENCODABLE_LENGTH = -1;
 
-  /**
-   * A stored session packs two numbers into one int: this many low bits hold its number of cached
-   * replies, and the rest hold the length of its client's name.
-   */
+  /// A stored session packs two numbers into one int: this many low bits hold its number of cached
+  /// replies, and the rest hold the length of its client's name.
   private static final int COUNT_BITS = 24;
 
-  /**
-   * One client session at the time of the snapshot. Its cached replies are in a ring buffer whose
-   * unused elements are null.
-   */
+  /// One client session at the time of the snapshot. Its cached replies are in a ring buffer whose
+  /// unused elements are null.
   static final class CapturedSession {
     private final long id;
     private final SessionKey key;
@@ -60,7 +54,7 @@ public final class SessionSnapshot {
       this.indexes = indexes;
     }
 
-    /** The cached replies, in sequence order. */
+    /// The cached replies, in sequence order.
     List<Reply> replies() {
       List<Reply> kept = new ArrayList<>();
       for (long ahead = 0; ahead < ring.length && ahead <= highest - lowestWanted; ahead++) {
@@ -75,10 +69,10 @@ public final class SessionSnapshot {
     }
   }
 
-  /** A cached reply and its sequence number. */
+  /// A cached reply and its sequence number.
   record Reply(long sequence, Verdict.Duplicate cached) {}
 
-  /** Receives each session read from a snapshot. */
+  /// Receives each session read from a snapshot.
   interface Receiver {
     void session(
         long id, SessionOpening opening, long lastUsed, long lowestWanted, List<Reply> replies);
@@ -109,10 +103,7 @@ public final class SessionSnapshot {
     }
   }
 
-  /**
-   * Reads the output of {@link #writeTo} to the end of the stream, passing each session to the
-   * receiver.
-   */
+  /// Reads the output of [#writeTo] to the end of the stream, passing each session to the receiver.
   static void read(InputStream in, Receiver receiver) throws IOException {
     byte[] fields = new byte[44];
     for (int got = in.readNBytes(fields, 0, 44); got > 0; got = in.readNBytes(fields, 0, 44)) {

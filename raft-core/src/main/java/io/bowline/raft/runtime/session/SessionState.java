@@ -6,62 +6,52 @@ import io.bowline.raft.protocol.SessionOpening;
 import io.bowline.raft.runtime.session.SessionTable.Verdict;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One session of a {@link SessionTable}. Replies are cached in a ring buffer at slot {@code
- * sequence mod length}.
- *
- * <p>Owned by the apply stage.
- */
+/// One session of a [SessionTable]. Replies are cached in a ring buffer at slot `sequence mod
+/// length`.
+///
+/// Owned by the apply stage.
 final class SessionState {
   private static final int INITIAL_RING_SIZE = 8;
 
   final long id;
   final SessionKey key;
 
-  /** The name of the client that opened the session, or empty if it has none. */
+  /// The name of the client that opened the session, or empty if it has none.
   final String name;
 
   long lastUsed;
 
-  /**
-   * Orders sessions by how recently they were used: a higher value is more recent. It comes from a
-   * counter in the session table.
-   */
+  /// Orders sessions by how recently they were used: a higher value is more recent. It comes from a
+  /// counter in the session table.
   long useOrder;
 
   long lowestWanted = 1;
 
-  /** The total encoded size of the cached replies. */
+  /// The total encoded size of the cached replies.
   long bytes;
 
-  /** The highest sequence number that has been answered. */
+  /// The highest sequence number that has been answered.
   private long highest;
 
   private @Nullable Payload[] ring = new Payload[INITIAL_RING_SIZE];
 
-  /** The log index of each cached reply's command, at the same array position as the reply. */
+  /// The log index of each cached reply's command, at the same array position as the reply.
   private long[] indexes = new long[INITIAL_RING_SIZE];
 
-  /**
-   * Whether a snapshot also refers to {@link #ring} and {@link #indexes}. If so, they must be
-   * copied before they are modified.
-   */
+  /// Whether a snapshot also refers to [#ring] and [#indexes]. If so, they must be copied before
+  /// they are modified.
   private boolean shared;
 
-  /**
-   * The hash of each cached reply, at the same array position as the reply, so that it is computed
-   * only once.
-   */
+  /// The hash of each cached reply, at the same array position as the reply, so that it is computed
+  /// only once.
   private long[] replyHashes = new long[INITIAL_RING_SIZE];
 
-  /**
-   * The session ID's contribution to the session's hash, computed once because it never changes.
-   */
+  /// The session ID's contribution to the session's hash, computed once because it never changes.
   private final long mixedId;
 
   private final long mixedKey;
 
-  /** Links in the circular LRU list. An unlinked session points to itself. */
+  /// Links in the circular LRU list. An unlinked session points to itself.
   SessionState previous = this;
 
   SessionState next = this;
@@ -97,7 +87,7 @@ final class SessionState {
     next = this;
   }
 
-  /** The highest sequence number that has been answered. */
+  /// The highest sequence number that has been answered.
   long highest() {
     return highest;
   }
@@ -107,7 +97,7 @@ final class SessionState {
     return reply == null ? null : new Verdict.Duplicate(indexes[slot(sequence)], reply);
   }
 
-  /** Returns the size of the cached replies to commands with lower sequence numbers. */
+  /// Returns the size of the cached replies to commands with lower sequence numbers.
   long bytesBelow(long sequence) {
     long below = bytes;
     for (long later = highest; later >= sequence; later--) {
@@ -117,7 +107,7 @@ final class SessionState {
     return below;
   }
 
-  /** Caches a reply and returns its hash. */
+  /// Caches a reply and returns its hash.
   long put(long sequence, long index, Payload cached) {
     while (sequence - lowestWanted >= ring.length) {
       grow();
@@ -132,10 +122,8 @@ final class SessionState {
     return hash;
   }
 
-  /**
-   * Discards the cached replies below the sequence number. Returns the sum of their hashes, so that
-   * the hash of the whole session table can be updated.
-   */
+  /// Discards the cached replies below the sequence number. Returns the sum of their hashes, so
+  /// that the hash of the whole session table can be updated.
   long discardBelow(long wanted) {
     long discarded = 0;
     for (long sequence = lowestWanted; sequence < wanted && sequence <= highest; sequence++) {
@@ -152,10 +140,8 @@ final class SessionState {
     return discarded;
   }
 
-  /**
-   * Captures the session for a snapshot. The array of cached replies is shared, and is copied only
-   * when the session next modifies it.
-   */
+  /// Captures the session for a snapshot. The array of cached replies is shared, and is copied only
+  /// when the session next modifies it.
   SessionSnapshot.CapturedSession capture() {
     shared = true;
     return new SessionSnapshot.CapturedSession(this, highest, ring, indexes);
@@ -197,9 +183,7 @@ final class SessionState {
     return mix(mix(mixedId + sequence) + mix(index) + cached.hashCode());
   }
 
-  /**
-   * Scrambles the bits of a value for hashing, using the final step of the SplitMix64 generator.
-   */
+  /// Scrambles the bits of a value for hashing, using the final step of the SplitMix64 generator.
   private static long mix(long value) {
     long z = value + 0x9E3779B97F4A7C15L;
     z = (z ^ (z >>> 30)) * 0xBF58476D1CE4E5B9L;

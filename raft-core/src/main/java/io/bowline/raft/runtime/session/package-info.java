@@ -1,4 +1,4 @@
-/** Owns the replicated client sessions that deduplicate retried commands. */
+/// Owns the replicated client sessions that deduplicate retried commands.
 @NullMarked
 package io.bowline.raft.runtime.session;
 

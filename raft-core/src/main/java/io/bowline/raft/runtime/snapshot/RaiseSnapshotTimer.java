@@ -6,13 +6,12 @@ import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
-/**
- * Has a snapshot taken after a raise of the application level, so that a restart replays no command
- * of an older level (durability.md rule F9). A state machine that can sync does that instead.
- *
- * <p>The members take their snapshots one after another, because copies at one index could fill all
- * disks together. A failed attempt is repeated less and less often. Thread-safe.
- */
+/// Has a snapshot taken after a raise of the application level, so that a restart replays no
+/// command of an older level (durability.md rule F9). A state machine that can sync does that
+/// instead.
+///
+/// The members take their snapshots one after another, because copies at one index could fill all
+/// disks together. A failed attempt is repeated less and less often. Thread-safe.
 final class RaiseSnapshotTimer {
   private static final long MIN_SPACING_NANOS = 5_000_000_000L;
   private static final long MAX_SPACING_NANOS = 3_600_000_000_000L;
@@ -22,7 +21,7 @@ final class RaiseSnapshotTimer {
   private final long bytesPerSecond;
   private final Consumer<Consumer<SnapshotOutcome>> requestSnapshot;
 
-  /** The index that the snapshot must reach. */
+  /// The index that the snapshot must reach.
   private volatile long raiseIndex;
 
   // Guarded by this.
@@ -40,7 +39,7 @@ final class RaiseSnapshotTimer {
     this.requestSnapshot = requestSnapshot;
   }
 
-  /** Schedules a snapshot at or after the index. {@code rank} is the member's position, from 0. */
+  /// Schedules a snapshot at or after the index. `rank` is the member's position, from 0.
   void onLevelRaised(long index, int rank) {
     double copyNanos = 1e9 * files.newestBytes() / bytesPerSecond;
     long spacing = (long) Math.min(MIN_SPACING_NANOS + copyNanos, MAX_SPACING_NANOS);

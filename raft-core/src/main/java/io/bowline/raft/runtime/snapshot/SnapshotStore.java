@@ -20,10 +20,8 @@ import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Saves the state and the sessions as snapshots, and restores them when the log no longer reaches
- * back far enough (Raft paper, section 7). {@link StateStore} gives each method's thread.
- */
+/// Saves the state and the sessions as snapshots, and restores them when the log no longer reaches
+/// back far enough (Raft paper, section 7). [StateStore] gives each method's thread.
 public final class SnapshotStore implements StateStore {
   private final Applier.Snapshots machine;
   private final ReplicaCondition condition;
@@ -31,10 +29,10 @@ public final class SnapshotStore implements StateStore {
   private final SnapshotRestorer restorer;
   private final long initialCompactedIndex;
 
-  /** Set by whichever thread stops the node. */
+  /// Set by whichever thread stops the node.
   private volatile boolean stopped;
 
-  /** Creates the store for a node that {@linkplain #isSupported supports} snapshots. */
+  /// Creates the store for a node that [supports][#isSupported] snapshots.
   public SnapshotStore(StateContext context, SnapshotDatabase database) {
     SnapshotFiles files = context.storage().snapshots();
     this.machine = requireNonNull(context.applier().snapshots());
@@ -52,7 +50,7 @@ public final class SnapshotStore implements StateStore {
     this.initialCompactedIndex = context.storage().log().before().index();
   }
 
-  /** Whether the state machine supports snapshots. */
+  /// Whether the state machine supports snapshots.
   public static boolean isSupported(StateContext context) {
     return context.applier().snapshots() != null;
   }
@@ -106,7 +104,7 @@ public final class SnapshotStore implements StateStore {
     awaitSnapshot(restorer.hasSnapshotAfter(applied));
   }
 
-  /** Waits for the leader's snapshot, unless it has arrived during the last attempt to restore. */
+  /// Waits for the leader's snapshot, unless it has arrived during the last attempt to restore.
   public void awaitSnapshot(boolean hasArrived) {
     if (hasArrived) {
       condition.onRestoreNeeded();

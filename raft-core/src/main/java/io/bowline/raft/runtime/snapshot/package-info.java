@@ -1,4 +1,4 @@
-/** Takes and restores snapshots. Start with {@code SnapshotStore}. */
+/// Takes and restores snapshots. Start with `SnapshotStore`.
 @NullMarked
 package io.bowline.raft.runtime.snapshot;
 

@@ -2,14 +2,12 @@ package io.bowline.raft.runtime.state;
 
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * Limits the heap that the leaders of one host use to run ahead of their logs: the entries that
- * they have not stored, and the writes that their databases hold for those. Admission control does
- * not cover either, because a request releases its capacity with its reply.
- *
- * <p>A charge is never refused, because its memory is already in use. While the budget is
- * exhausted, each leader waits for its own log instead. Thread-safe.
- */
+/// Limits the heap that the leaders of one host use to run ahead of their logs: the entries that
+/// they have not stored, and the writes that their databases hold for those. Admission control does
+/// not cover either, because a request releases its capacity with its reply.
+///
+/// A charge is never refused, because its memory is already in use. While the budget is exhausted,
+/// each leader waits for its own log instead. Thread-safe.
 public final class UnstoredBudget {
   static final long MAX_BYTES = 16 << 20;
 
@@ -19,13 +17,13 @@ public final class UnstoredBudget {
     return new Account();
   }
 
-  /** The part of the budget that one stage of one replica uses. Owned by that stage. */
+  /// The part of the budget that one stage of one replica uses. Owned by that stage.
   public final class Account {
     private long bytes;
 
     private Account() {}
 
-    /** Replaces this account's charge. Its owner must set it to zero when the node stops. */
+    /// Replaces this account's charge. Its owner must set it to zero when the node stops.
     public void charge(long newBytes) {
       if (newBytes != bytes) {
         usedBytes.addAndGet(newBytes - bytes);
@@ -37,7 +35,7 @@ public final class UnstoredBudget {
       return bytes;
     }
 
-    /** Whether all accounts together exceed the budget. */
+    /// Whether all accounts together exceed the budget.
     public boolean isExhausted() {
       return usedBytes.get() > MAX_BYTES;
     }

@@ -1,4 +1,4 @@
-/** The contracts between the apply stage, the state machine and the store that keeps its state. */
+/// The contracts between the apply stage, the state machine and the store that keeps its state.
 @NullMarked
 package io.bowline.raft.runtime.state;
 

@@ -29,10 +29,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Plans for every state of four hosts, of which the first three or all four are listed. The first
- * three are interchangeable, so only one order of their states is tried.
- */
+/// Plans for every state of four hosts, of which the first three or all four are listed. The first
+/// three are interchangeable, so only one order of their states is tried.
 @Tag("slow")
 class AutopilotPlannerTest {
   private static final GroupId GROUP = GroupId.of("g");
@@ -43,19 +41,19 @@ class AutopilotPlannerTest {
   private enum Condition {
     ABLE,
     LAGGING,
-    /** The host is down, and has been for long. */
+    /// The host is down, and has been for long.
     SILENT,
-    /** The host runs an empty replica that the membership does not name. */
+    /// The host runs an empty replica that the membership does not name.
     EMPTY,
-    /** The host's replica has joined, but the entry that added it was overwritten. */
+    /// The host's replica has joined, but the entry that added it was overwritten.
     FORGOTTEN,
-    /** The member is lost, and its successor is an able learner. */
+    /// The member is lost, and its successor is an able learner.
     SUCCEEDED,
-    /** The member is lost, and its successor is a silent learner. */
+    /// The member is lost, and its successor is a silent learner.
     ABANDONED
   }
 
-  /** A host's state. Without a role, an able host runs no replica of the group. */
+  /// A host's state. Without a role, an able host runs no replica of the group.
   private record Host(@Nullable Role role, Condition condition) {
     boolean responds() {
       return role != null && (condition == Condition.ABLE || condition == Condition.LAGGING);
@@ -82,7 +80,7 @@ class AutopilotPlannerTest {
     return all;
   }
 
-  /** Returns the clusters in which an able voter can lead. */
+  /// Returns the clusters in which an able voter can lead.
   private static List<Cluster> clusters(boolean isRoot, int listed) {
     List<Host> states = hostStates();
     List<Cluster> all = new ArrayList<>();
@@ -120,7 +118,7 @@ class AutopilotPlannerTest {
       return new TreeSet<>(IDS.stream().filter(id -> condition.test(host(id))).toList());
     }
 
-    /** Returns the steps, given a host that has another list. */
+    /// Returns the steps, given a host that has another list.
     List<Step> plan(@Nullable NodeId outdated) {
       List<Member> members = new ArrayList<>();
       Map<NodeId, HostReport> reports = new TreeMap<>();
@@ -167,7 +165,7 @@ class AutopilotPlannerTest {
       };
     }
 
-    /** Takes a change as far as its first entry, as if a new leader then planned again. */
+    /// Takes a change as far as its first entry, as if a new leader then planned again.
     void apply(Action action, MemberChange change) {
       switch (change) {
         case MemberChange.AddLearner add -> {
@@ -201,9 +199,7 @@ class AutopilotPlannerTest {
       hosts.put(id, new Host(role, host(id).condition()));
     }
 
-    /**
-     * Lets the listed hosts recover. In a placed group, a host replaces its lost replica itself.
-     */
+    /// Lets the listed hosts recover. In a placed group, a host replaces its lost replica itself.
     void heal() {
       for (NodeId id : target) {
         Host host = host(id);

@@ -195,7 +195,7 @@ class HostListTest {
         .doesNotHaveDuplicates();
   }
 
-  /** Hosts of different releases must compute the same. A change needs a new placement version. */
+  /// Hosts of different releases must compute the same. A change needs a new placement version.
   @Test
   void rankingAndDigestAreThoseOfTheFirstRelease() {
     HostList list = hosts(7);

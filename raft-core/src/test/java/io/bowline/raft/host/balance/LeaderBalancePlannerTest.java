@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Applies the planner's transfers until it proposes no more, then checks the balance. */
+/// Applies the planner's transfers until it proposes no more, then checks the balance.
 class LeaderBalancePlannerTest {
   private final Set<NodeId> hosts = new TreeSet<>();
   private final Map<GroupId, LeaderReport> groups = new TreeMap<>();

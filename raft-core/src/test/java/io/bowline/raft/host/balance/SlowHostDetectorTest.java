@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Tests which lags make the balancer avoid a host. */
+/// Tests which lags make the balancer avoid a host.
 class SlowHostDetectorTest {
   private static final NodeId LEADER = NodeId.of("n1");
   private static final NodeId HOST = NodeId.of("n2");
@@ -56,7 +56,7 @@ class SlowHostDetectorTest {
     assertThat(round(0, "a", "b")).isEmpty();
   }
 
-  /** Records that the host has the problem in the given groups, and returns the slow hosts. */
+  /// Records that the host has the problem in the given groups, and returns the slow hosts.
   private Set<NodeId> round(int second, String... groups) {
     long now = Duration.ofSeconds(second).toNanos();
     Membership members =

@@ -29,7 +29,7 @@ class ApplyCursorTest {
   private static final GroupSettings ONE_SESSION =
       new GroupSettings(1_000, 1, 16, GroupSettings.DEFAULT_REPLY_BYTES, 0, 1, 1);
 
-  /** An applier whose replies are byte arrays. The tests advance the cursor themselves. */
+  /// An applier whose replies are byte arrays. The tests advance the cursor themselves.
   private static final Applier RAW_REPLIES =
       new Applier() {
         @Override
@@ -43,10 +43,8 @@ class ApplyCursorTest {
         }
       };
 
-  /**
-   * New session limits in a membership entry must take effect from the very next entry. Otherwise
-   * replicas that split the log into different batches would diverge.
-   */
+  /// New session limits in a membership entry must take effect from the very next entry. Otherwise
+  /// replicas that split the log into different batches would diverge.
   @Test
   void membershipEntryUpdatesSessionLimitsWithinBatch() {
     List<Member> members = List.of(Member.voter(NodeId.of("n1"), "local:1"));

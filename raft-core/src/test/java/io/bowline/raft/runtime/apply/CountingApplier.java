@@ -10,7 +10,7 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
-/** A state machine that counts commands. Its snapshot is the count plus optional padding. */
+/// A state machine that counts commands. Its snapshot is the count plus optional padding.
 public class CountingApplier implements Applier, Applier.Snapshots {
   public long count;
   public int padding;

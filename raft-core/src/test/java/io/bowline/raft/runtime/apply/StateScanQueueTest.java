@@ -12,7 +12,7 @@ class StateScanQueueTest {
   private final StateScanQueue queue = new StateScanQueue();
   private final List<Long> started = new ArrayList<>();
 
-  /** Returns the future that closes the view. */
+  /// Returns the future that closes the view.
   private CompletableFuture<Boolean> add(boolean mayBeCopy, long rank) {
     CompletableFuture<Boolean> closed = new CompletableFuture<>();
     queue.add(

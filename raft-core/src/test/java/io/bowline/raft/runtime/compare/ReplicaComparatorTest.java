@@ -73,7 +73,7 @@ class ReplicaComparatorTest {
         });
   }
 
-  /** Applies one command in a window of its own. */
+  /// Applies one command in a window of its own.
   private void apply(long index) {
     hashes.add(index, index * WINDOW_NANOS, index);
     hashes.onBatchApplied();

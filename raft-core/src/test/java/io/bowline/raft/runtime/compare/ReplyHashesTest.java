@@ -7,7 +7,7 @@ import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests that windows with equal indexes have equal hashes, whatever each replica went through. */
+/// Tests that windows with equal indexes have equal hashes, whatever each replica went through.
 class ReplyHashesTest {
   private static final long SECOND = 1_000_000_000L;
 
@@ -82,7 +82,7 @@ class ReplyHashesTest {
     assertThat(new ReplyHashes().isSampled(0)).as("while disabled").isFalse();
   }
 
-  /** Releases compare their hashes with each other. */
+  /// Releases compare their hashes with each other.
   @Test
   void hashFunctionIsUnchanged() {
     ReplyHashes hashes = enabled();

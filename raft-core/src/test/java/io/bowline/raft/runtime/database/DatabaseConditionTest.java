@@ -13,7 +13,7 @@ class DatabaseConditionTest {
   private final DatabaseCondition condition =
       new DatabaseCondition(new ManualEnvironment()::reportBug);
 
-  /** An exclamation mark follows an impossible transition. */
+  /// An exclamation mark follows an impossible transition.
   @ParameterizedTest
   @CsvSource(
       textBlock =

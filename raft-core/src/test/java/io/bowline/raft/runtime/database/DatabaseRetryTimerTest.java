@@ -15,7 +15,7 @@ class DatabaseRetryTimerTest {
   private final DatabaseRetryTimer timer =
       new DatabaseRetryTimer(environment, () -> {}, () -> hasLeader);
 
-  /** Polls once a second until the condition holds, or for 100 s. */
+  /// Polls once a second until the condition holds, or for 100 s.
   private int secondsUntil(BooleanSupplier condition) {
     int seconds = 0;
     for (; !condition.getAsBoolean() && seconds < 100; seconds++) {

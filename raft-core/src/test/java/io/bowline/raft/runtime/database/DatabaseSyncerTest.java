@@ -20,7 +20,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
-/** Tests when the databases of one host are synced. */
+/// Tests when the databases of one host are synced.
 class DatabaseSyncerTest {
   private final ManualEnvironment environment = new ManualEnvironment();
   private final SyncLimiter limiter = new SyncLimiter(environment);

@@ -33,10 +33,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests that the bookkeeping which the library stores in a durable state machine can be read back,
- * and is rejected if it does not match the node's log.
- */
+/// Tests that the bookkeeping which the library stores in a durable state machine can be read back,
+/// and is rejected if it does not match the node's log.
 class DurableStateRecordsTest {
   private static final SessionKey KEY = new SessionKey(3, 4);
 
@@ -45,7 +43,7 @@ class DurableStateRecordsTest {
 
   DurableStateRecordsTest() throws StorageException {}
 
-  /** An in-memory record store with hex-encoded keys. */
+  /// An in-memory record store with hex-encoded keys.
   private static final class Store implements Applier.Durable {
     final Map<String, byte[]> values = new TreeMap<>();
 
@@ -63,9 +61,8 @@ class DurableStateRecordsTest {
     }
   }
 
-  /**
-   * Creates a snapshot at index 10 of term 3, entries 11-12 in term 3, and entries 13-14 in term 4.
-   */
+  /// Creates a snapshot at index 10 of term 3, entries 11-12 in term 3, and entries 13-14 in term
+  /// 4.
   private static RaftStorage logOfTwoTerms() throws StorageException {
     CrashDisk disk = new CrashDisk();
     try (RaftStorage first = StorageFixture.bootstrap(disk)) {

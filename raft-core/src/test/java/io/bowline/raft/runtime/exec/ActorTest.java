@@ -11,14 +11,12 @@ import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests actor scheduling, inline execution and retirement. */
+/// Tests actor scheduling, inline execution and retirement.
 class ActorTest {
   private final ArrayDeque<Runnable> executor = new ArrayDeque<>();
 
-  /**
-   * A test actor that consumes one queued item per iteration and then runs the test's {@code
-   * during} hook.
-   */
+  /// A test actor that consumes one queued item per iteration and then runs the test's `during`
+  /// hook.
   private final class QueueActor extends Actor {
     final ArrayDeque<String> waiting = new ArrayDeque<>();
     final List<String> taken = new ArrayList<>();

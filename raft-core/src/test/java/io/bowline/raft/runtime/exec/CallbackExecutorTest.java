@@ -16,9 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that user callbacks run in order, and that a blocked callback does not stall the others.
- */
+/// Tests that user callbacks run in order, and that a blocked callback does not stall the others.
 class CallbackExecutorTest {
   private @Nullable RealEnvironment environment;
 

@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests that only the earliest deadline is scheduled and that the timer never fires early. */
+/// Tests that only the earliest deadline is scheduled and that the timer never fires early.
 class DeadlineTimerTest {
   private final ManualEnvironment environment = new ManualEnvironment();
   private final long start = environment.nanoTime();

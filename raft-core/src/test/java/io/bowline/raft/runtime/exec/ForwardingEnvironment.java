@@ -5,7 +5,7 @@ import io.bowline.raft.logging.BlockedCallDetector;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 
-/** Delegates to another environment, so that a test can override individual methods. */
+/// Delegates to another environment, so that a test can override individual methods.
 public class ForwardingEnvironment implements NodeEnvironment {
   private final NodeEnvironment delegate;
 

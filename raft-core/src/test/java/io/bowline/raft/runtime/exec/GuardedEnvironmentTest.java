@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 
-/** Tests the counting of outstanding tasks and the isolation of user code. */
+/// Tests the counting of outstanding tasks and the isolation of user code.
 class GuardedEnvironmentTest {
   private final ManualEnvironment environment = new ManualEnvironment();
   private final GuardedEnvironment nodeEnvironment =

@@ -22,7 +22,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.random.RandomGenerator;
 
-/** A single-threaded environment in which the test runs tasks and advances time explicitly. */
+/// A single-threaded environment in which the test runs tasks and advances time explicitly.
 public final class ManualEnvironment implements NodeEnvironment {
   public static final long MILLI = 1_000_000L;
   public static final long SECOND = 1_000 * MILLI;
@@ -32,16 +32,14 @@ public final class ManualEnvironment implements NodeEnvironment {
   public final CrashDisk files = new CrashDisk();
   public final CountingDisk disk = new CountingDisk(files);
 
-  /** Stages whose executors reject every task. */
+  /// Stages whose executors reject every task.
   public final Set<Stage> rejecting = EnumSet.noneOf(Stage.class);
 
-  /**
-   * The stages whose executors run each task before {@code execute} returns, to imitate a worker
-   * thread that finishes before the submitter continues.
-   */
+  /// The stages whose executors run each task before `execute` returns, to imitate a worker thread
+  /// that finishes before the submitter continues.
   public final Set<Stage> immediate = EnumSet.noneOf(Stage.class);
 
-  /** Stages whose tasks are queued but not run. */
+  /// Stages whose tasks are queued but not run.
   public final Set<Stage> paused = EnumSet.noneOf(Stage.class);
 
   private final Map<Stage, ArrayDeque<Runnable>> tasks = new EnumMap<>(Stage.class);
@@ -50,7 +48,7 @@ public final class ManualEnvironment implements NodeEnvironment {
   private long now = 1_000 * SECOND;
   private long lastTimer;
 
-  /** Runs queued tasks until only paused stages have any left. */
+  /// Runs queued tasks until only paused stages have any left.
   public void run() {
     for (boolean ran = true; ran; ) {
       ran = false;
@@ -64,7 +62,7 @@ public final class ManualEnvironment implements NodeEnvironment {
     }
   }
 
-  /** Advances time, firing each timer at its deadline and running the resulting tasks. */
+  /// Advances time, firing each timer at its deadline and running the resulting tasks.
   public void advance(long nanos) {
     long end = now + nanos;
     run();
@@ -82,7 +80,7 @@ public final class ManualEnvironment implements NodeEnvironment {
     return tasks.computeIfAbsent(stage, _ -> new ArrayDeque<>());
   }
 
-  /** Corrupts a file in place, so that readers that have it open see the damage. */
+  /// Corrupts a file in place, so that readers that have it open see the damage.
   public void corrupt(Path file, long at) {
     try (DiskFile open = files.open(file)) {
       open.write(ByteBuffer.wrap("rotten".getBytes(UTF_8)), at);

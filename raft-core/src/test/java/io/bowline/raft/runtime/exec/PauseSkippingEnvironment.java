@@ -8,14 +8,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The production environment, with a clock that skips pauses of the JVM and that a test can
- * advance.
- *
- * <p>The timer thread reads the clock every few milliseconds. A longer gap between two readings
- * means that the JVM had no CPU, so the clock counts only its beginning. A pause therefore expires
- * no timeout. Thread-safe.
- */
+/// The production environment, with a clock that skips pauses of the JVM and that a test can
+/// advance.
+///
+/// The timer thread reads the clock every few milliseconds. A longer gap between two readings means
+/// that the JVM had no CPU, so the clock counts only its beginning. A pause therefore expires no
+/// timeout. Thread-safe.
 public final class PauseSkippingEnvironment extends ForwardingEnvironment {
   private static final long TICK_NANOS = 5_000_000;
   private static final long MAX_GAP_NANOS = 2 * TICK_NANOS;
@@ -31,7 +29,7 @@ public final class PauseSkippingEnvironment extends ForwardingEnvironment {
     this(name, null, new FileDisk());
   }
 
-  /** Takes the arguments of {@link NodeEnvironment#real}. */
+  /// Takes the arguments of [NodeEnvironment#real].
   public PauseSkippingEnvironment(String name, @Nullable Executor callbacks, Disk disk) {
     this(NodeEnvironment.real(name, callbacks, disk));
   }
@@ -55,7 +53,7 @@ public final class PauseSkippingEnvironment extends ForwardingEnvironment {
     return nowNanos;
   }
 
-  /** Moves the clock forward. The timers that become due run on the timer thread. */
+  /// Moves the clock forward. The timers that become due run on the timer thread.
   public void advance(Duration time) {
     synchronized (this) {
       nowNanos += time.toNanos();
@@ -76,7 +74,7 @@ public final class PauseSkippingEnvironment extends ForwardingEnvironment {
     real.close();
   }
 
-  /** A real timer that is set again whenever the two clocks have drifted apart. */
+  /// A real timer that is set again whenever the two clocks have drifted apart.
   private final class Timer {
     private final long deadlineNanos;
     private final Runnable task;

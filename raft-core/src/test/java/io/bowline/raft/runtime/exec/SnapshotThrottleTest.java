@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.disk.CrashDisk;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the rate limit for snapshot I/O, including that an idle period does not permit a burst
- * afterwards.
- */
+/// Tests the rate limit for snapshot I/O, including that an idle period does not permit a burst
+/// afterwards.
 class SnapshotThrottleTest {
   private static final long MILLI = 1_000_000L;
   private static final int MEBIBYTE = 1 << 20;

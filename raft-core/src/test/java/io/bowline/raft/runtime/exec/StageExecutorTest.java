@@ -21,7 +21,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests when the pool starts, wakes and stops its threads. */
+/// Tests when the pool starts, wakes and stops its threads.
 class StageExecutorTest {
   private final Semaphore threadsLeft = new Semaphore(1_000);
   private final StageExecutor executor = new StageExecutor("stage", 4, this::start);
@@ -221,10 +221,8 @@ class StageExecutorTest {
     assertThat(submitProbe().join()).isSameAs(sleeper);
   }
 
-  /**
-   * A parked worker may wake spuriously, take a task and block in it. The pool must then give new
-   * tasks to another worker.
-   */
+  /// A parked worker may wake spuriously, take a task and block in it. The pool must then give new
+  /// tasks to another worker.
   @Test
   void workerBlockedAfterSpuriousWakeupIsNotConsideredParked() {
     Semaphore holdsFirst = new Semaphore(0);
@@ -242,10 +240,8 @@ class StageExecutorTest {
     holdsFirst.release();
   }
 
-  /**
-   * Returns two workers: the first is parked, and the second runs a task that has resubmitted
-   * itself.
-   */
+  /// Returns two workers: the first is parked, and the second runs a task that has resubmitted
+  /// itself.
   private List<Thread> parkWorkerWithTaskQueued(Runnable restOfFirstRun, Runnable secondRun) {
     Thread first = submitProbe().join();
     awaitParked(first);

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests how exceptions and interrupts from user code are contained. */
+/// Tests how exceptions and interrupts from user code are contained.
 class UserCodeGuardTest {
   private final UserCodeGuard guard =
       new UserCodeGuard(
@@ -41,7 +41,7 @@ class UserCodeGuardTest {
     }
   }
 
-  /** User code that leaves the interrupt flag clear must cause no warning. */
+  /// User code that leaves the interrupt flag clear must cause no warning.
   @Test
   void warnsOnlyIfInterruptWasLeftSet() {
     ByteArrayOutputStream stderr = new ByteArrayOutputStream();

@@ -11,7 +11,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Counts the wake-ups that the tasks of many groups cause together. */
+/// Counts the wake-ups that the tasks of many groups cause together.
 class WakeupBatchingTest {
   @Test
   void queuedStageTasksWakeOncePerBatch() {

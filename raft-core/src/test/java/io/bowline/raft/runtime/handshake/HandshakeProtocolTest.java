@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the handshake of bootstrapped node n1 with n2, message by message. */
+/// Tests the handshake of bootstrapped node n1 with n2, message by message.
 @NullMarked
 class HandshakeProtocolTest {
   private static final GroupId GROUP = GroupId.of("g");
@@ -43,7 +43,7 @@ class HandshakeProtocolTest {
   private static final Incarnation PEER_INCARNATION = new Incarnation(2, 2);
   private static final BootId PEER_BOOT_ID = new BootId(1, 22);
 
-  /** A link to n2 that records sent messages, admissions and refusals. */
+  /// A link to n2 that records sent messages, admissions and refusals.
   private static final class Link implements GroupLink {
     final boolean dialled;
     final boolean forEntries;
@@ -159,10 +159,8 @@ class HandshakeProtocolTest {
 
   private final List<Long> removedAt = new ArrayList<>();
 
-  /**
-   * The peers that a handshake has reported as reachable. A membership change could add them to the
-   * group.
-   */
+  /// The peers that a handshake has reported as reachable. A membership change could add them to
+  /// the group.
   private final Set<NodeId> identified = new LinkedHashSet<>();
 
   private final List<HandshakeMessage> tooOld = new ArrayList<>();
@@ -273,11 +271,9 @@ class HandshakeProtocolTest {
     assertThat(earlier.sent).hasSize(1).hasOnlyElementsOfType(HandshakeMessage.Answer.class);
   }
 
-  /**
-   * The peer's answer says that it has not completed bootstrap, but a newer message on another
-   * connection has already said that it has. Unless the node restarts the handshake, this
-   * connection would never become usable.
-   */
+  /// The peer's answer says that it has not completed bootstrap, but a newer message on another
+  /// connection has already said that it has. Unless the node restarts the handshake, this
+  /// connection would never become usable.
   @Test
   void resendsHelloIfTheAnswerPredatesThePeersCompletedBootstrap() {
     protocol.onOpened(forEntries);
@@ -394,7 +390,7 @@ class HandshakeProtocolTest {
         "n2:1");
   }
 
-  /** Simulates n2 sending Hello and Confirm on a new inbound link. */
+  /// Simulates n2 sending Hello and Confirm on a new inbound link.
   private Link connectInbound(BootId start) {
     Link link = new Link(false, false);
     protocol.onMessage(link, new HandshakeMessage.Hello(GROUP, 1, peerWithBootId(start), false));

@@ -13,10 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that the ID of a peer's current startup is written to disk once, before Raft messages from
- * the peer are accepted.
- */
+/// Tests that the ID of a peer's current startup is written to disk once, before Raft messages from
+/// the peer are accepted.
 class PeerBootRegistryTest {
   private static final Incarnation MEMBER = StorageFixture.OTHER.incarnation();
 

@@ -6,7 +6,7 @@ import io.bowline.raft.model.NodeId;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a handshake failure is reported once, although the peer retries every few seconds. */
+/// Tests that a handshake failure is reported once, although the peer retries every few seconds.
 class PeerDiagnosticsTest {
   private static final NodeId N2 = NodeId.of("n2");
 

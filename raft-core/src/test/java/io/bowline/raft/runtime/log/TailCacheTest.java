@@ -108,11 +108,9 @@ public class TailCacheTest {
     assertThat(tail.read(9, 10, 1)).isNotNull();
   }
 
-  /**
-   * Returns a cache that holds the durable entries 1-6 in three batches of two, with a peer that
-   * needs entry 2 next. The cache may keep three batches while they are needed, and one after they
-   * have been applied and sent.
-   */
+  /// Returns a cache that holds the durable entries 1-6 in three batches of two, with a peer that
+  /// needs entry 2 next. The cache may keep three batches while they are needed, and one after they
+  /// have been applied and sent.
   private static TailCache threeDurableBatches() {
     TailCache tail = new TailCache(6L * FRAME, 2L * FRAME);
     tail.append(batch(1, 2, 1));

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests when each problem listed in docs/operations/health.md is reported. */
+/// Tests when each problem listed in docs/operations/health.md is reported.
 class HealthStateTest {
   private static final Path PAGE = Path.of("..", "docs", "operations", "health.md");
   private static final long TIMEOUT = 1_000;

@@ -37,7 +37,7 @@ class NodeObserverTest {
         observer.events().subscribe(event -> events.add(event.kind() + " " + event.text()));
   }
 
-  /** Runs the action and returns the warnings and errors that it logs. */
+  /// Runs the action and returns the warnings and errors that it logs.
   private List<String> warningsOf(Runnable action) {
     List<String> warnings = new ArrayList<>();
     GuardedLogger.Diversion previous =

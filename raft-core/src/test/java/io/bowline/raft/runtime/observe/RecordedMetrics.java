@@ -7,13 +7,13 @@ import io.bowline.raft.storage.directory.StorageFixture;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Keeps the last value of each gauge and timer, and the sum of each counter. */
+/// Keeps the last value of each gauge and timer, and the sum of each counter.
 public final class RecordedMetrics implements NodeMetrics.Sink {
   public final Map<String, Long> values = new TreeMap<>();
   public int calls;
   public int closes;
 
-  /** Metrics that report to the sink, for testing a component without a node. */
+  /// Metrics that report to the sink, for testing a component without a node.
   public static NodeMetrics reportingTo(NodeMetrics.Sink sink) {
     return new NodeMetrics(
         sink,

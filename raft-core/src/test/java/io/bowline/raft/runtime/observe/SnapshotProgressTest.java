@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a snapshot transfer appears in the node's status for as long as it makes progress. */
+/// Tests that a snapshot transfer appears in the node's status for as long as it makes progress.
 class SnapshotProgressTest {
   private static final NodeId PEER = NodeId.of("n2");
 

@@ -17,7 +17,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests which peer addresses the transport is given. */
+/// Tests which peer addresses the transport is given.
 class PeerAddressesTest {
   private static final NodeId N1 = NodeId.of("n1");
   private static final NodeId N4 = NodeId.of("n4");

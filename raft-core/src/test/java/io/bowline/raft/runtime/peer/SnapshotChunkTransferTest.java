@@ -25,20 +25,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Tests resource use and progress reporting of {@link SnapshotTransfer} on the sender and the
- * receiver.
- */
+/// Tests resource use and progress reporting of [SnapshotTransfer] on the sender and the receiver.
 class SnapshotChunkTransferTest {
   private static final int STATE_BYTES = 300_000;
   private static final long WINDOW_BYTES = 1 << 20;
   private static final Effect.StoreSnapshot FROM =
       new Effect.StoreSnapshot(StorageFixture.SELF, 3, 1);
 
-  /**
-   * The sender or the receiver of a snapshot transfer. It records the results that would go to the
-   * node's event loop.
-   */
+  /// The sender or the receiver of a snapshot transfer. It records the results that would go to the
+  /// node's event loop.
   private static final class Endpoint {
     final ManualEnvironment environment = new ManualEnvironment();
     final List<ReplicationIoResult> results = new ArrayList<>();
@@ -95,7 +90,7 @@ class SnapshotChunkTransferTest {
         ((ReplicationIoResult.ChunkRead) leader.results.removeFirst()).chunk());
   }
 
-  /** Transfers one chunk and returns the offset of the next. */
+  /// Transfers one chunk and returns the offset of the next.
   private long transferChunk(long index, long offset) {
     follower.transfer.store(FROM, readChunk(index, offset));
     follower.environment.run();
@@ -125,7 +120,7 @@ class SnapshotChunkTransferTest {
     assertThat(follower.openSnapshots()).isZero();
   }
 
-  /** The first stage stores a chunk, and the second verifies the whole file. */
+  /// The first stage stores a chunk, and the second verifies the whole file.
   @ParameterizedTest
   @EnumSource(names = {"BACKGROUND", "RESTORE"})
   void stopDuringTheLastChunkLogsNoWarning(Stage stage) {
@@ -207,7 +202,7 @@ class SnapshotChunkTransferTest {
     assertThat(leader.progress.inProgress()).isEmpty();
   }
 
-  /** The log has these bytes between the snapshots at 5 and 9, and far more after them. */
+  /// The log has these bytes between the snapshots at 5 and 9, and far more after them.
   private long compactableIndexWhenPinning(long bytes) {
     return leader.transfer.compactableIndex(
         leader.files,

@@ -22,10 +22,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests which snapshot a peer is sent, and for how long a transfer prevents the deletion of that
- * snapshot and of the log after it.
- */
+/// Tests which snapshot a peer is sent, and for how long a transfer prevents the deletion of that
+/// snapshot and of the log after it.
 class SnapshotSenderTest {
   private static final int STATE_BYTES = 200_000;
   private static final Peer PEER = StorageFixture.OTHER;

@@ -3,7 +3,7 @@ package io.bowline.raft.runtime.request;
 import java.util.AbstractList;
 import java.util.List;
 
-/** A list that counts element accesses, for testing algorithmic cost. */
+/// A list that counts element accesses, for testing algorithmic cost.
 public final class AccessCountingList<T> extends AbstractList<T> {
   private final List<T> elements;
   public int accesses;

@@ -25,9 +25,8 @@ import java.util.Map;
 import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that a membership change reaches the core, reports its progress and completes exactly once.
- */
+/// Tests that a membership change reaches the core, reports its progress and completes exactly
+/// once.
 class AdminRequestsTest {
   private static final Peer NEW = StorageFixture.OTHER;
   private static final MemberChange ADD = new MemberChange.AddVoter(NEW.id(), "n2:1");

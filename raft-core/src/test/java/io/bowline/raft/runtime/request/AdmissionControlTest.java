@@ -57,7 +57,7 @@ public class AdmissionControlTest {
         .isEqualTo(12);
   }
 
-  /** Admits proposals until one is refused, and returns their number. */
+  /// Admits proposals until one is refused, and returns their number.
   private static int fill(AdmissionControl group, int bytes) {
     int admitted = 0;
     while (group.admitProposals(1, bytes) == null) {
@@ -143,7 +143,7 @@ public class AdmissionControlTest {
     assertThat(admission.pendingProposals()).isEqualTo(1);
   }
 
-  /** Returns a configuration with small limits and the given mailbox capacity. */
+  /// Returns a configuration with small limits and the given mailbox capacity.
   public static RuntimeConfig config(int maxMailboxItems) {
     return new RuntimeConfig(
         maxMailboxItems,

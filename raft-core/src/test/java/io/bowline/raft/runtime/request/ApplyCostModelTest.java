@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.function.LongUnaryOperator;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the batch size that the model converges to under constant load. Mistaking a fixed cost for
- * a per-entry cost would keep batches tiny.
- */
+/// Tests the batch size that the model converges to under constant load. Mistaking a fixed cost for
+/// a per-entry cost would keep batches tiny.
 class ApplyCostModelTest {
   private static final long MILLI = 1_000_000L;
 
@@ -40,10 +38,9 @@ class ApplyCostModelTest {
     assertThat(batchLimitAfter(10, _ -> 25 * MILLI)).isGreaterThan(1000);
   }
 
-  /**
-   * If the overhead of a batch alone exceeds the target duration, small batches cannot meet the
-   * target either. Batches should then grow until their entries take about as long as the overhead.
-   */
+  /// If the overhead of a batch alone exceeds the target duration, small batches cannot meet the
+  /// target either. Batches should then grow until their entries take about as long as the
+  /// overhead.
   @Test
   void choosesLargeBatchesEvenIfPerBatchOverheadExceedsTheTargetDuration() {
     recordSingleEntryBatches(_ -> 150 * MILLI);

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.model.Refusal;
 import org.junit.jupiter.api.Test;
 
-/** Tests the estimate of a new request's wait from recent apply timings. */
+/// Tests the estimate of a new request's wait from recent apply timings.
 class ApplyDelayEstimatorTest {
   private final ApplyDelayEstimator estimator = new ApplyDelayEstimator(800 * MILLI);
   private long now = 5_000 * MILLI;

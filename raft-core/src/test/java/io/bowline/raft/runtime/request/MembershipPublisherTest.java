@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests that connected clients receive each change of the committed member addresses once. */
+/// Tests that connected clients receive each change of the committed member addresses once.
 class MembershipPublisherTest {
   private static final GroupId GROUP = GroupId.of("g");
   private static final FoundingId BOOTSTRAP_ID = new FoundingId(1, 2);

@@ -13,7 +13,7 @@ class ProposalBatcherTest {
   private final AtomicInteger replicating = new AtomicInteger(OTHER_GROUPS);
   private final ProposalBatcher batcher = new ProposalBatcher(replicating);
 
-  /** Completes one round of the given length, and starts another at time 0. */
+  /// Completes one round of the given length, and starts another at time 0.
   private void startRoundAfterOneOf(long nanos) {
     batcher.onAppended(1, -nanos);
     batcher.advance(1, 0);
@@ -68,9 +68,7 @@ class ProposalBatcherTest {
     assertThat(load.run(10_000, 10_000)).isZero();
   }
 
-  /**
-   * Sends a request to a group that is alone on its host every 100 microseconds of virtual time.
-   */
+  /// Sends a request to a group that is alone on its host every 100 microseconds of virtual time.
   private static final class SteadyArrivals {
     private static final long INTERVAL_NANOS = 100_000;
 
@@ -80,7 +78,7 @@ class ProposalBatcherTest {
     private long now;
     private long committed;
 
-    /** Returns how many requests were held. */
+    /// Returns how many requests were held.
     int run(long roundMicros, long millis) {
       int held = 0;
       for (long end = now + millis * 1_000_000; now < end; now += INTERVAL_NANOS) {

@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that expired reads are released even if no further read arrives. */
+/// Tests that expired reads are released even if no further read arrives.
 class ReadTrackerTest {
   private final CompletionBatch outcomes =
       new CompletionBatch(new AdmissionControl(ManuallySteppedNode.CONFIG, () -> 0));

@@ -7,7 +7,7 @@ import io.bowline.raft.transport.TransportHandler.ReplySink;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A fake client connection that records each batch of replies. */
+/// A fake client connection that records each batch of replies.
 final class RecordedReplies implements ReplySink {
   final List<List<ClientReply>> messages = new ArrayList<>();
   private final ClientHandshakes handshakes = new ClientHandshakes();

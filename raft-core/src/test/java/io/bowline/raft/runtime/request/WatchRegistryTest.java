@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tests which registrations a signal ends, and the registry's bounds. */
+/// Tests which registrations a signal ends, and the registry's bounds.
 class WatchRegistryTest {
   private static final GroupId GROUP = GroupId.of("g");
   private static final String ALL = "*";
@@ -50,7 +50,7 @@ class WatchRegistryTest {
 
     int rechecksStarted;
 
-    /** Registers a query that is too large for a recheck. */
+    /// Registers a query that is too large for a recheck.
     @Nullable Refusal register(String topic) {
       return registry.register(GROUP, new ReplyBuffer(this), topic, WAIT_NANOS, recheck(257));
     }

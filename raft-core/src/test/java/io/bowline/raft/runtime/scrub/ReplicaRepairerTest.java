@@ -10,7 +10,7 @@ import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** Tests how the scrubber's target treats the snapshots of a replica. */
+/// Tests how the scrubber's target treats the snapshots of a replica.
 class ReplicaRepairerTest {
   private final ManualEnvironment environment = new ManualEnvironment();
   private final ManuallySteppedNode node;

@@ -23,7 +23,7 @@ class ScrubberTest {
   private final long startNanos = environment.nanoTime();
   private final List<Long> secondsOfReads = new ArrayList<>();
 
-  /** One intact file of two parts. */
+  /// One intact file of two parts.
   private class TwoParts implements ScrubTarget, StoredFile {
     private final long partBytes;
 
@@ -63,7 +63,7 @@ class ScrubberTest {
     }
   }
 
-  /** A file that no repair cures. */
+  /// A file that no repair cures.
   private final class CorruptFile extends TwoParts {
     private final Path path;
     int repairs;
@@ -107,7 +107,7 @@ class ScrubberTest {
     assertThat(newer.repairs).isEqualTo(1);
   }
 
-  /** A tiny part counts as 64 KiB, which limits the number of disk operations. */
+  /// A tiny part counts as 64 KiB, which limits the number of disk operations.
   @ParameterizedTest
   @CsvSource({"196608, 3", "1, 1"})
   void keepsItsRateLimitAndPausesBeforeEachPass(long partBytes, long secondsPerPart) {

@@ -20,10 +20,8 @@ import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 
-/**
- * Checks which sessions of authenticated clients the session table evicts, by comparing it with a
- * simple list-based model, also across snapshots and reloads.
- */
+/// Checks which sessions of authenticated clients the session table evicts, by comparing it with a
+/// simple list-based model, also across snapshots and reloads.
 class NamedSessionsProperties {
   private static final int MAX_SESSIONS = 6;
   private static final GroupSettings SETTINGS =
@@ -33,7 +31,7 @@ class NamedSessionsProperties {
 
   private record Open(long id, String name) {}
 
-  /** The sessions that are expected to be open, least recently used first. */
+  /// The sessions that are expected to be open, least recently used first.
   private final List<Open> model = new ArrayList<>();
 
   private final Map<ByteBuffer, StateRecord> stored = new LinkedHashMap<>();

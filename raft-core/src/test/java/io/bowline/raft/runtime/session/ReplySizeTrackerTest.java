@@ -7,7 +7,7 @@ import io.bowline.raft.runtime.request.AccessCountingList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests that sessions are sorted once while near the size limit, not for every eviction. */
+/// Tests that sessions are sorted once while near the size limit, not for every eviction.
 class ReplySizeTrackerTest {
   private static final long ALLOWED = 100;
 

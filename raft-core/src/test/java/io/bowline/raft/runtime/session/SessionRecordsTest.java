@@ -24,7 +24,7 @@ import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 
-/** Tests that a session table reloaded from its incremental records equals the original. */
+/// Tests that a session table reloaded from its incremental records equals the original.
 class SessionRecordsTest {
   private final Map<String, byte[]> stored = new TreeMap<>();
 

@@ -17,9 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests that truncated or out-of-range session data in a snapshot is rejected. */
+/// Tests that truncated or out-of-range session data in a snapshot is rejected.
 class SessionSnapshotTest {
-  /** Encodes a session that declares {@code count} replies, followed by one three-byte reply. */
+  /// Encodes a session that declares `count` replies, followed by one three-byte reply.
   private static byte[] session(long lowestWanted, int count, long sequence, int length) {
     ByteBuffer out = ByteBuffer.allocate(44 + 20 + 3).order(ByteOrder.LITTLE_ENDIAN);
     out.putLong(7).putLong(1).putLong(2).putLong(100).putLong(lowestWanted).putInt(count);

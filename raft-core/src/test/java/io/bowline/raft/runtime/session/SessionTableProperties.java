@@ -25,7 +25,7 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.Tuple;
 import org.jspecify.annotations.Nullable;
 
-/** Compares the session table with a simple list-based reference model. */
+/// Compares the session table with a simple list-based reference model.
 class SessionTableProperties {
   private static final long LIFETIME = TimeUnit.SECONDS.toNanos(300);
   private static final long MINUTE = TimeUnit.MINUTES.toNanos(1);
@@ -107,7 +107,7 @@ class SessionTableProperties {
     assertThat(one.hash()).isNotEqualTo(before);
   }
 
-  /** A replica restored from a snapshot must behave like one that applied every entry. */
+  /// A replica restored from a snapshot must behave like one that applied every entry.
   @Property(tries = 1_000, edgeCases = EdgeCasesMode.NONE)
   void restoredTableBehavesLikeOriginal(
       @ForAll("scripts") List<Step> script, @ForAll("scripts") List<Step> later)
@@ -143,10 +143,8 @@ class SessionTableProperties {
     return new SessionHeader(id, key, step.sequence(), lowest);
   }
 
-  /**
-   * Applies a generated sequence of operations to a session table, advancing the log index and the
-   * entry timestamp.
-   */
+  /// Applies a generated sequence of operations to a session table, advancing the log index and the
+  /// entry timestamp.
   private static final class ScriptRunner {
     private final List<Long> opened;
     private long time;
@@ -217,10 +215,8 @@ class SessionTableProperties {
     COMMAND
   }
 
-  /**
-   * One operation. {@code session} counts back from the last opened session, and may name one that
-   * does not exist.
-   */
+  /// One operation. `session` counts back from the last opened session, and may name one that does
+  /// not exist.
   record Step(
       Kind kind,
       int session,
@@ -234,9 +230,9 @@ class SessionTableProperties {
     }
   }
 
-  /** A direct, unoptimized implementation of the session rules. */
+  /// A direct, unoptimized implementation of the session rules.
   private static final class Model {
-    /** The model's open sessions, least recently used first. */
+    /// The model's open sessions, least recently used first.
     final List<Session> sessions = new ArrayList<>();
 
     private final List<Long> everOpened = new ArrayList<>();
@@ -315,7 +311,7 @@ class SessionTableProperties {
       return sessions.stream().mapToLong(Session::bytes).sum();
     }
 
-    /** Evicts the largest sessions, breaking ties by least recent use. */
+    /// Evicts the largest sessions, breaking ties by least recent use.
     private void evictLargestExcept(@Nullable Session inUse) {
       while (bytes() > settings.maxReplyBytes()) {
         Session largest =

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 public class SessionTableTest {
-  /** The test key for the session opened at this index. */
+  /// The test key for the session opened at this index.
   public static SessionKey key(long session) {
     return new SessionKey(7, session);
   }
@@ -299,10 +299,8 @@ public class SessionTableTest {
         .isInstanceOf(IllegalStateException.class);
   }
 
-  /**
-   * No entry can be applied while the sessions are captured for a snapshot, so the cost of
-   * capturing must not grow with the cached replies.
-   */
+  /// No entry can be applied while the sessions are captured for a snapshot, so the cost of
+  /// capturing must not grow with the cached replies.
   @Test
   void capturesTenThousandSessionsWithoutCopyingReplies() throws ReflectiveOperationException {
     SessionTable large = new SessionTable(GroupSettings.defaults());
@@ -329,10 +327,8 @@ public class SessionTableTest {
     return field.get(owner);
   }
 
-  /**
-   * A reply that could not be encoded is cached as a special marker object. Restoring a snapshot
-   * must yield that same object, so that a retried command gets the same outcome as before.
-   */
+  /// A reply that could not be encoded is cached as a special marker object. Restoring a snapshot
+  /// must yield that same object, so that a retried command gets the same outcome as before.
   @Test
   void unencodableReplyMarkerSurvivesRestore() throws Exception {
     open(5, 0);

@@ -25,9 +25,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Tests snapshot scheduling, reporting and failure handling. */
+/// Tests snapshot scheduling, reporting and failure handling.
 class SnapshotCreatorTest {
-  /** The command size that makes a log entry exactly 1,000 bytes long, including its header. */
+  /// The command size that makes a log entry exactly 1,000 bytes long, including its header.
   private static final int KILOBYTE = 1_000 - Frame.HEADER_BYTES;
 
   private final ManualEnvironment environment = new ManualEnvironment();
@@ -268,10 +268,8 @@ class SnapshotCreatorTest {
         .isEqualTo(-1);
   }
 
-  /**
-   * The snapshot becomes corrupt while it is being restored. The node must halt although it still
-   * has the whole log, because entries cannot be replayed onto a partially restored state.
-   */
+  /// The snapshot becomes corrupt while it is being restored. The node must halt although it still
+  /// has the whole log, because entries cannot be replayed onto a partially restored state.
   @Test
   void corruptionDuringRestoreHaltsSoleMember() throws StorageException {
     node.snapshot();

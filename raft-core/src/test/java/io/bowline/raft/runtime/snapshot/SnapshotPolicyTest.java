@@ -19,7 +19,7 @@ class SnapshotPolicyTest {
   private static final long INTERVAL = 800;
   private static final long SECOND = 1_000_000_000L;
 
-  /** The generator always draws 0, so there is no jitter. */
+  /// The generator always draws 0, so there is no jitter.
   private final SnapshotPolicy policy = new SnapshotPolicy(INTERVAL, () -> 0, 0, 0);
 
   private Plan plan(long index, long seconds, SnapshotPurpose... purposes) {

@@ -19,7 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests that snapshot requests are answered when the state is stuck or lost. */
+/// Tests that snapshot requests are answered when the state is stuck or lost.
 class SnapshotRequestTest {
   private final ManualEnvironment environment = new ManualEnvironment();
   private final ManuallySteppedNode node = ManuallySteppedNode.startLeader(environment);

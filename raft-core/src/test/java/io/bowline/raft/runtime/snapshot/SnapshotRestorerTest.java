@@ -29,10 +29,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that a snapshot is not marked corrupt for unrelated failures, such as running out of file
- * descriptors.
- */
+/// Tests that a snapshot is not marked corrupt for unrelated failures, such as running out of file
+/// descriptors.
 public class SnapshotRestorerTest {
   private static final EntryId LAST = new EntryId(7, 3);
   private static final int STATE_BYTES = 1000;
@@ -117,7 +115,7 @@ public class SnapshotRestorerTest {
     assertThat(snapshots.kept()).isEmpty();
   }
 
-  /** A running node can receive a snapshot from its leader that needs newer software. */
+  /// A running node can receive a snapshot from its leader that needs newer software.
   @Test
   void snapshotThatNeedsNewerSoftwareIsRejectedButNotDeleted() throws Exception {
     SnapshotFiles snapshots = Snapshots.on(disk);

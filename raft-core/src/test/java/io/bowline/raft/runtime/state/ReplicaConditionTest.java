@@ -17,7 +17,7 @@ class ReplicaConditionTest {
   private final ReplicaCondition condition =
       new ReplicaCondition(new ManualEnvironment()::reportBug);
 
-  /** An exclamation mark follows an impossible transition. */
+  /// An exclamation mark follows an impossible transition.
   @ParameterizedTest
   @CsvSource(
       textBlock =

@@ -3,26 +3,22 @@ package io.bowline.raft.disk;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Callback for the result of a write. It is called exactly once, either before the write call
- * returns or later on the caller's executor.
- */
+/// Callback for the result of a write. It is called exactly once, either before the write call
+/// returns or later on the caller's executor.
 @FunctionalInterface
 public interface Completion {
-  /** Reports the result; {@code failure} is {@code null} if the entire write is durable. */
+  /// Reports the result; `failure` is `null` if the entire write is durable.
   void completed(@Nullable IOException failure);
 
-  /** A blocking I/O operation. */
+  /// A blocking I/O operation.
   @FunctionalInterface
   interface Action {
-    /** Runs the operation. */
+    /// Runs the operation.
     void run() throws IOException;
   }
 
-  /**
-   * Runs {@code action} on this thread, then calls this callback with the {@link IOException} that
-   * the action threw, or with {@code null} if it succeeded.
-   */
+  /// Runs `action` on this thread, then calls this callback with the [IOException] that the action
+  /// threw, or with `null` if it succeeded.
   default void after(Action action) {
     IOException failure = null;
     try {

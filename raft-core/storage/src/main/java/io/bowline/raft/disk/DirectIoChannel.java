@@ -14,26 +14,22 @@ import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A channel opened with O_DIRECT, which bypasses the page cache. File offsets, lengths and memory
- * addresses must be multiples of the unit.
- *
- * @param unit the file system's block size in bytes, a power of two
- */
+/// A channel opened with O_DIRECT, which bypasses the page cache. File offsets, lengths and memory
+/// addresses must be multiples of the unit.
+///
+/// @param unit the file system's block size in bytes, a power of two
 record DirectIoChannel(FileChannel channel, int unit, FileStore store) {
   private static final GuardedLogger LOG = GuardedLogger.of(DirectIoChannel.class);
   private static final int MAX_UNIT = 4096;
 
   private record DirectoryStore(Path directory, FileStore store) {}
 
-  /**
-   * The last store that was looked up. A lookup reads the mount table, and the scrubber opens the
-   * same file for each of its steps. The sizes never go stale, because a store asks for them by
-   * path on every call.
-   */
+  /// The last store that was looked up. A lookup reads the mount table, and the scrubber opens the
+  /// same file for each of its steps. The sizes never go stale, because a store asks for them by
+  /// path on every call.
   private static volatile @Nullable DirectoryStore lastStore;
 
-  /** Opens the file for direct I/O; returns null if that fails or is not supported. */
+  /// Opens the file for direct I/O; returns null if that fails or is not supported.
   static @Nullable DirectIoChannel open(Path path, StandardOpenOption... modes) {
     try {
       Path directory = path.toAbsolutePath().getParent();
@@ -53,7 +49,7 @@ record DirectIoChannel(FileChannel channel, int unit, FileStore store) {
     return null;
   }
 
-  /** Uses reflection, because javac's warning about this supported class cannot be suppressed. */
+  /// Uses reflection, because javac's warning about this supported class cannot be suppressed.
   private static OpenOption directOption() {
     try {
       return (OpenOption)

@@ -23,24 +23,22 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/**
- * A {@link Disk} backed by the local file system, using positional I/O.
- *
- * <p>Aligned writes, long reads and scans use direct I/O if the file system supports it, and the
- * page cache otherwise. A scan reads ahead on its own thread. {@code force} is a blocking fdatasync
- * and completes on the calling thread. Files are not memory-mapped, because mmap reports errors as
- * signals and stalls in page faults.
- *
- * <p>Thread-safe. An interrupt flag set before a call is harmless, but the JDK closes a channel
- * that is interrupted during a call, so never interrupt a writing thread.
- */
+/// A [Disk] backed by the local file system, using positional I/O.
+///
+/// Aligned writes, long reads and scans use direct I/O if the file system supports it, and the page
+/// cache otherwise. A scan reads ahead on its own thread. `force` is a blocking fdatasync and
+/// completes on the calling thread. Files are not memory-mapped, because mmap reports errors as
+/// signals and stalls in page faults.
+///
+/// Thread-safe. An interrupt flag set before a call is harmless, but the JDK closes a channel that
+/// is interrupted during a call, so never interrupt a writing thread.
 public final class FileDisk implements Disk {
   private static final Set<String> COPY_ON_WRITE_TYPES = Set.of("btrfs", "zfs", "bcachefs", "apfs");
 
   private final boolean allowDirectIo;
   private final boolean opensForWriting;
 
-  /** Creates a disk that uses direct I/O where possible. */
+  /// Creates a disk that uses direct I/O where possible.
   public FileDisk() {
     this(true, true);
   }
@@ -50,15 +48,13 @@ public final class FileDisk implements Disk {
     this.allowDirectIo = allowDirectIo;
   }
 
-  /** Creates a disk that always uses the page cache. */
+  /// Creates a disk that always uses the page cache.
   public static FileDisk throughPageCache() {
     return new FileDisk(false, true);
   }
 
-  /**
-   * Creates a disk whose {@link #open} needs no permission to write, as on a read-only mount. Files
-   * that it opens cannot be written.
-   */
+  /// Creates a disk whose [#open] needs no permission to write, as on a read-only mount. Files that
+  /// it opens cannot be written.
   public static FileDisk forReading() {
     return new FileDisk(false, false);
   }
@@ -152,9 +148,7 @@ public final class FileDisk implements Disk {
     return new LocalDiskFile(file, channel(file, options), allowDirectIo);
   }
 
-  /**
-   * Opens a file without following links. New files are owner-only, because they hold user data.
-   */
+  /// Opens a file without following links. New files are owner-only, because they hold user data.
   static FileChannel channel(Path file, OpenOption... options) throws IOException {
     // NOFOLLOW_LINKS also rejects links, but this check gives a clearer error.
     requireNoLink(file);
@@ -245,22 +239,20 @@ public final class FileDisk implements Disk {
     return mountOf(first.toAbsolutePath()).equals(mountOf(second.toAbsolutePath()));
   }
 
-  /** Two stores are equal only if their mount points are, even on one device. */
+  /// Two stores are equal only if their mount points are, even on one device.
   private static FileStore mountOf(Path path) throws IOException {
     Path parent = path.getParent();
     return parent != null && Files.notExists(path) ? mountOf(parent) : Files.getFileStore(path);
   }
 
-  /** Returns whether this process holds the given lock file. */
+  /// Returns whether this process holds the given lock file.
   public static boolean isHeldHere(Path lock) throws IOException {
     return LockFile.isHeldByThisProcess(lock);
   }
 
-  /**
-   * Returns whether the text in an existing lock file names another running process as its owner.
-   * This finds an owner even if it has lost the operating system's lock, which POSIX releases when
-   * the owner closes any descriptor of the file. Writes nothing.
-   */
+  /// Returns whether the text in an existing lock file names another running process as its owner.
+  /// This finds an owner even if it has lost the operating system's lock, which POSIX releases when
+  /// the owner closes any descriptor of the file. Writes nothing.
   public static boolean isOwnedByAnotherProcess(Path lock) throws IOException {
     return LockFile.hasOtherOwner(lock);
   }

@@ -5,28 +5,22 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/**
- * A disk that forwards every call to a delegate, including methods that later releases add. Extend
- * it to count, delay or alter calls. As thread-safe as the delegate.
- */
+/// A disk that forwards every call to a delegate, including methods that later releases add. Extend
+/// it to count, delay or alter calls. As thread-safe as the delegate.
 public class ForwardingDisk implements Disk {
   private final Disk disk;
 
-  /**
-   * Creates a forwarding disk.
-   *
-   * @param disk the delegate
-   */
+  /// Creates a forwarding disk.
+  ///
+  /// @param disk the delegate
   protected ForwardingDisk(Disk disk) {
     this.disk = disk;
   }
 
-  /**
-   * Wraps each file that is opened or created. The default returns the file unchanged.
-   *
-   * @param file the delegate's file
-   * @return the file for the caller, usually a {@link ForwardingDiskFile}
-   */
+  /// Wraps each file that is opened or created. The default returns the file unchanged.
+  ///
+  /// @param file the delegate's file
+  /// @return the file for the caller, usually a [ForwardingDiskFile]
   protected DiskFile wrap(DiskFile file) {
     return file;
   }

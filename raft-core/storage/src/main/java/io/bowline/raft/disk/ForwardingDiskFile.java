@@ -3,18 +3,14 @@ package io.bowline.raft.disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/**
- * A file that forwards every call to a delegate. The two {@code force} methods are forwarded
- * separately, so override both to intercept fsyncs.
- */
+/// A file that forwards every call to a delegate. The two `force` methods are forwarded separately,
+/// so override both to intercept fsyncs.
 public class ForwardingDiskFile implements DiskFile {
   private final DiskFile file;
 
-  /**
-   * Creates a forwarding file.
-   *
-   * @param file the delegate
-   */
+  /// Creates a forwarding file.
+  ///
+  /// @param file the delegate
   protected ForwardingDiskFile(DiskFile file) {
     this.file = file;
   }
@@ -29,10 +25,8 @@ public class ForwardingDiskFile implements DiskFile {
     return file.read(target, position);
   }
 
-  /**
-   * Returns the delegate's preferred write alignment in bytes. A subclass can return 1, so that
-   * callers stop aligning writes and these use the page cache instead of direct I/O.
-   */
+  /// Returns the delegate's preferred write alignment in bytes. A subclass can return 1, so that
+  /// callers stop aligning writes and these use the page cache instead of direct I/O.
   @Override
   public int writeUnit() {
     return file.writeUnit();

@@ -9,22 +9,18 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A file on the local file system. Aligned writes and long reads use direct I/O where supported,
- * because a log is rarely read back and allocating a cache page costs several times as much as
- * copying it. All other I/O uses the page cache. The kernel keeps both views consistent as long as
- * writes are not concurrent.
- */
+/// A file on the local file system. Aligned writes and long reads use direct I/O where supported,
+/// because a log is rarely read back and allocating a cache page costs several times as much as
+/// copying it. All other I/O uses the page cache. The kernel keeps both views consistent as long as
+/// writes are not concurrent.
 final class LocalDiskFile implements DiskFile {
   private static final int MAX_READ = 1 << 20;
 
-  /** Minimum read size at which direct I/O is worth the extra copy in user space. */
+  /// Minimum read size at which direct I/O is worth the extra copy in user space.
   private static final int MIN_DIRECT_READ_BYTES = 64 << 10;
 
-  /**
-   * Aligned per-thread buffer for direct reads. Virtual threads use the page cache instead, because
-   * an application may open each of its groups on a new one.
-   */
+  /// Aligned per-thread buffer for direct reads. Virtual threads use the page cache instead,
+  /// because an application may open each of its groups on a new one.
   private static final ThreadLocal<ByteBuffer> DIRECT_READ_BUFFER =
       ThreadLocal.withInitial(() -> DiskFile.memory(MAX_READ));
 
@@ -34,21 +30,17 @@ final class LocalDiskFile implements DiskFile {
   private @Nullable DirectIoChannel direct;
   private boolean directOpenAttempted;
 
-  /**
-   * Wraps a newly opened file.
-   *
-   * @param allowDirectIo whether direct I/O may be used
-   */
+  /// Wraps a newly opened file.
+  ///
+  /// @param allowDirectIo whether direct I/O may be used
   LocalDiskFile(Path path, FileChannel channel, boolean allowDirectIo) {
     this.path = path;
     this.channel = channel;
     this.allowDirectIo = allowDirectIo;
   }
 
-  /**
-   * Returns a second channel to this file that uses direct I/O, or null if that is unavailable. The
-   * first call opens it by path, and so must happen before the file is renamed.
-   */
+  /// Returns a second channel to this file that uses direct I/O, or null if that is unavailable.
+  /// The first call opens it by path, and so must happen before the file is renamed.
   private synchronized @Nullable DirectIoChannel direct() {
     if (allowDirectIo && !directOpenAttempted) {
       directOpenAttempted = true;
@@ -122,7 +114,7 @@ final class LocalDiskFile implements DiskFile {
     return target.position() - start;
   }
 
-  /** Reads the aligned range that covers the request, one buffer at a time. */
+  /// Reads the aligned range that covers the request, one buffer at a time.
   private static int readDirect(DirectIoChannel directIo, ByteBuffer target, long position)
       throws IOException {
     ByteBuffer piece = DIRECT_READ_BUFFER.get();
@@ -160,10 +152,8 @@ final class LocalDiskFile implements DiskFile {
     }
   }
 
-  /**
-   * Returns whether a write failed for lack of space or quota, by repeating it through the page
-   * cache. The cache reserves space at once, but reports a failing device only at the next fsync.
-   */
+  /// Returns whether a write failed for lack of space or quota, by repeating it through the page
+  /// cache. The cache reserves space at once, but reports a failing device only at the next fsync.
   private boolean cannotGrow(ByteBuffer source, long position) {
     try {
       if (position + source.remaining() <= channel.size() || !Files.isWritable(path)) {

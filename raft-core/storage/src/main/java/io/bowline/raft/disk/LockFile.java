@@ -20,33 +20,29 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * An exclusive lock on a file, held until it is closed or its process exits.
- *
- * <p>POSIX releases a process's lock when the process closes <i>any</i> descriptor of the file, as
- * a backup job in the same JVM does. On Linux, the holder therefore takes an {@link OpenFileLock}.
- *
- * <p>Elsewhere, it writes an owner record into the file, and removes it on release, as preview 16
- * does on Linux too. A process that obtains the system lock still backs off if the record names a
- * running process. The record includes the start time of the process, so a reused PID does not
- * block a restart, and the file's inode, so a copy of the file is not locked.
- *
- * <p>Thread-safe.
- */
+/// An exclusive lock on a file, held until it is closed or its process exits.
+///
+/// POSIX releases a process's lock when the process closes *any* descriptor of the file, as a
+/// backup job in the same JVM does. On Linux, the holder therefore takes an [OpenFileLock].
+///
+/// Elsewhere, it writes an owner record into the file, and removes it on release, as preview 16
+/// does on Linux too. A process that obtains the system lock still backs off if the record names a
+/// running process. The record includes the start time of the process, so a reused PID does not
+/// block a restart, and the file's inode, so a copy of the file is not locked.
+///
+/// Thread-safe.
 final class LockFile implements Closeable {
   private static final boolean IS_LINUX = System.getProperty("os.name", "").equals("Linux");
   private static final int MAX_CONTENT_BYTES = 4096;
   private static final Pattern OWNER_RECORD = Pattern.compile("(?m)^owner (\\d{1,18}) .*\n");
   private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
-  /** Index of {@code starttime} in {@code /proc/PID/stat}, counted from the process state. */
+  /// Index of `starttime` in `/proc/PID/stat`, counted from the process state.
   private static final int START_TIME_FIELD = 19;
 
-  /**
-   * Describes the holder of each lock file that this process has locked. A second caller in this
-   * process must be refused before it opens the file, because POSIX would release the first
-   * caller's lock when the second closed the file.
-   */
+  /// Describes the holder of each lock file that this process has locked. A second caller in this
+  /// process must be refused before it opens the file, because POSIX would release the first
+  /// caller's lock when the second closed the file.
   private static final Map<Path, String> HELD = new ConcurrentHashMap<>();
 
   private final Path file;
@@ -72,7 +68,7 @@ final class LockFile implements Closeable {
     }
   }
 
-  /** Implements {@link Disk#lock}. */
+  /// Implements [Disk#lock].
   static LockFile acquire(Path path, String holder) throws IOException {
     Path file = realPath(path);
     ProcessHandle process = ProcessHandle.current();
@@ -145,7 +141,7 @@ final class LockFile implements Closeable {
     return lock;
   }
 
-  /** Truncates last, because a full disk might not give the block back. */
+  /// Truncates last, because a full disk might not give the block back.
   private static void overwrite(FileChannel channel, String text) throws IOException {
     ByteBuffer content = UTF_8.encode(text);
     while (content.hasRemaining()) {
@@ -164,10 +160,8 @@ final class LockFile implements Closeable {
     return pid != ownPid && ownerRecord(file, pid).equals(Optional.of(record.group()));
   }
 
-  /**
-   * Returns the line of text (PID, start time, inode) that marks the given process as the owner of
-   * the lock file; empty if the process is not running.
-   */
+  /// Returns the line of text (PID, start time, inode) that marks the given process as the owner of
+  /// the lock file; empty if the process is not running.
   private static Optional<String> ownerRecord(Path file, long pid) throws IOException {
     Object inode = Files.readAttributes(file, BasicFileAttributes.class).fileKey();
     if (inode == null) {
@@ -178,11 +172,9 @@ final class LockFile implements Closeable {
     return startTime(pid).map(start -> "owner " + pid + " " + start + " " + inode + "\n");
   }
 
-  /**
-   * Returns an opaque start time; empty if the process is not running. On Linux, {@link
-   * ProcessHandle} is unsuitable: its start time moves when the clock is set, and it reports a
-   * killed process as alive until the parent has reaped it.
-   */
+  /// Returns an opaque start time; empty if the process is not running. On Linux, [ProcessHandle]
+  /// is unsuitable: its start time moves when the clock is set, and it reports a killed process as
+  /// alive until the parent has reaped it.
   private static Optional<String> startTime(long pid) throws IOException {
     if (!Files.isReadable(BOOT_ID)) {
       return ProcessHandle.of(pid)

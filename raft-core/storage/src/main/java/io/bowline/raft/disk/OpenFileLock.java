@@ -18,15 +18,13 @@ import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An exclusive <i>open file description lock</i> of Linux, for which the JDK has no API.
- *
- * <p>Like {@code flock}, it belongs to one descriptor, so it survives when other code in the
- * process closes the same file. Unlike {@code flock}, it conflicts with the POSIX locks that the
- * offline tools and preview 16 take. See fcntl(2).
- *
- * <p>Close it only once, because the descriptor's number is reused.
- */
+/// An exclusive *open file description lock* of Linux, for which the JDK has no API.
+///
+/// Like `flock`, it belongs to one descriptor, so it survives when other code in the process closes
+/// the same file. Unlike `flock`, it conflicts with the POSIX locks that the offline tools and
+/// preview 16 take. See fcntl(2).
+///
+/// Close it only once, because the descriptor's number is reused.
 final class OpenFileLock implements Closeable {
   private static final int O_RDWR = 2;
   private static final int O_CLOEXEC = 0x80000;
@@ -35,7 +33,7 @@ final class OpenFileLock implements Closeable {
   private static final short F_UNLCK = 2;
   private static final int EAGAIN = 11;
 
-  /** The size of {@code struct flock}. Its first field is the type, and zeros mean all bytes. */
+  /// The size of `struct flock`. Its first field is the type, and zeros mean all bytes.
   private static final int FLOCK_BYTES = 32;
 
   private static @Nullable Libc libc;
@@ -43,7 +41,7 @@ final class OpenFileLock implements Closeable {
   private final Libc calls;
   private final int descriptor;
 
-  /** Each function takes a segment for {@code errno} before its own arguments. */
+  /// Each function takes a segment for `errno` before its own arguments.
   private record Libc(MethodHandle open, MethodHandle fcntl, MethodHandle close) {}
 
   private OpenFileLock(Libc calls, int descriptor) {
@@ -51,7 +49,7 @@ final class OpenFileLock implements Closeable {
     this.descriptor = descriptor;
   }
 
-  /** Locks an existing file, or returns null if it is locked already. */
+  /// Locks an existing file, or returns null if it is locked already.
   static @Nullable OpenFileLock tryAcquire(Path file) throws IOException {
     Libc calls = libc();
     OpenFileLock lock = new OpenFileLock(calls, open(calls, file));
@@ -94,7 +92,7 @@ final class OpenFileLock implements Closeable {
     call(calls.close(), descriptor);
   }
 
-  /** Returns the function's result, or the negated {@code errno}. */
+  /// Returns the function's result, or the negated `errno`.
   private static int call(MethodHandle function, Object... arguments) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment errno = arena.allocate(Linker.Option.captureStateLayout());

@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 
-/** A region of a {@link ReadAheadFile} that is being prefetched or has been read. */
+/// A region of a [ReadAheadFile] that is being prefetched or has been read.
 final class ReadAheadChunk {
   private final ReadAheadFile file;
   private final long start;
@@ -15,7 +15,7 @@ final class ReadAheadChunk {
   private final int length;
   private final CompletableFuture<Void> reading;
 
-  /** Starts filling {@code bytes} on the {@code reader} executor. */
+  /// Starts filling `bytes` on the `reader` executor.
   ReadAheadChunk(ReadAheadFile file, long start, ByteBuffer bytes, Executor reader) {
     this.file = file;
     this.start = start;
@@ -44,7 +44,7 @@ final class ReadAheadChunk {
     return start + length;
   }
 
-  /** Waits uninterruptibly for the read to finish. */
+  /// Waits uninterruptibly for the read to finish.
   void await() throws IOException {
     try {
       reading.join();
@@ -56,15 +56,13 @@ final class ReadAheadChunk {
     }
   }
 
-  /**
-   * Gives up this chunk when its data is no longer needed. Waits for the background read to finish,
-   * ignoring failure, and returns the buffer for reuse.
-   */
+  /// Gives up this chunk when its data is no longer needed. Waits for the background read to
+  /// finish, ignoring failure, and returns the buffer for reuse.
   ByteBuffer abandon() {
     return reading.handle((_, _) -> bytes).join();
   }
 
-  /** Copies from the given file offset into {@code target}; returns the number of bytes copied. */
+  /// Copies from the given file offset into `target`; returns the number of bytes copied.
   int copy(long offset, ByteBuffer target) {
     int from = (int) (offset - start);
     int count = Math.min(target.remaining(), length - from);

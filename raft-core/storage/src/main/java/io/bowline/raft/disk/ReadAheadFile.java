@@ -7,10 +7,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A read-only file whose content a {@link ReadAheadScanner} prefetches in large chunks. A read at
- * an offset that the scanner has already passed goes to the file directly.
- */
+/// A read-only file whose content a [ReadAheadScanner] prefetches in large chunks. A read at an
+/// offset that the scanner has already passed goes to the file directly.
 final class ReadAheadFile implements DiskFile {
   private final ReadAheadScanner scan;
   private final Path path;
@@ -74,9 +72,8 @@ final class ReadAheadFile implements DiskFile {
     return target.position() - begin;
   }
 
-  /**
-   * Advances to the chunk that contains the offset; returns null if the scan has already passed it.
-   */
+  /// Advances to the chunk that contains the offset; returns null if the scan has already passed
+  /// it.
   private @Nullable ReadAheadChunk chunkAt(long offset) throws IOException {
     ReadAheadChunk chunk = currentChunk;
     while (chunk == null || chunk.end() <= offset) {
@@ -100,7 +97,7 @@ final class ReadAheadFile implements DiskFile {
     return file.read(target, position);
   }
 
-  /** Reads {@code length} bytes at the file offset into the buffer. Runs on the prefetch thread. */
+  /// Reads `length` bytes at the file offset into the buffer. Runs on the prefetch thread.
   void fill(ByteBuffer bytes, long offset, int length) throws IOException {
     bytes.clear();
     while (bytes.position() < length) {
@@ -135,7 +132,7 @@ final class ReadAheadFile implements DiskFile {
     return new UnsupportedOperationException(path + " is read-only during a scan");
   }
 
-  /** Closes the file. All background reads of it must have finished. */
+  /// Closes the file. All background reads of it must have finished.
   @Override
   public void close() throws IOException {
     try (channel) {

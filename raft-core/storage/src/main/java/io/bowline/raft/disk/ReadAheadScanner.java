@@ -11,22 +11,16 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads a list of files sequentially in large chunks. While the caller processes one chunk, a
- * background thread prefetches the next ones, continuing into the next file. The disk stays busy as
- * long as the caller keeps up. Not thread-safe.
- */
+/// Reads a list of files sequentially in large chunks. While the caller processes one chunk, a
+/// background thread prefetches the next ones, continuing into the next file. The disk stays busy
+/// as long as the caller keeps up. Not thread-safe.
 final class ReadAheadScanner implements Closeable {
-  /**
-   * Chunk size: a multiple of every {@link DirectIoChannel} unit, and larger than the 4 MiB that
-   * the kernel requests from a device at once.
-   */
+  /// Chunk size: a multiple of every [DirectIoChannel] unit, and larger than the 4 MiB that the
+  /// kernel requests from a device at once.
   static final int CHUNK_BYTES = 8 << 20;
 
-  /**
-   * The number of chunk buffers: one that the caller is processing, one that is being filled from
-   * disk, and one that is queued to be filled next.
-   */
+  /// The number of chunk buffers: one that the caller is processing, one that is being filled from
+  /// disk, and one that is queued to be filled next.
   private static final int CHUNKS = 3;
 
   private static final BufferCache BUFFERS = new BufferCache();
@@ -46,10 +40,8 @@ final class ReadAheadScanner implements Closeable {
   private @Nullable ReadAheadFile prefetchFile;
   private long prefetchOffset;
 
-  /**
-   * Caches the buffer that backs all chunks, for reuse by later scans. A single allocation can use
-   * huge pages, which makes some disks several times faster.
-   */
+  /// Caches the buffer that backs all chunks, for reuse by later scans. A single allocation can use
+  /// huge pages, which makes some disks several times faster.
   private static final class BufferCache {
     private @Nullable SoftReference<ByteBuffer> spare;
 
@@ -72,7 +64,7 @@ final class ReadAheadScanner implements Closeable {
     }
   }
 
-  /** Closes the current file and returns the next one. */
+  /// Closes the current file and returns the next one.
   ReadAheadFile next() throws IOException {
     closeCurrent();
     if (opened.isEmpty()) {
@@ -84,7 +76,7 @@ final class ReadAheadScanner implements Closeable {
     return next;
   }
 
-  /** Releases the current chunk and returns the file's next chunk, which must exist. */
+  /// Releases the current chunk and returns the file's next chunk, which must exist.
   ReadAheadChunk nextChunk() {
     release();
     prefetch();
@@ -101,7 +93,7 @@ final class ReadAheadScanner implements Closeable {
     }
   }
 
-  /** Starts a background read of the upcoming file content into every unused buffer. */
+  /// Starts a background read of the upcoming file content into every unused buffer.
   private void prefetch() {
     while (!free.isEmpty()) {
       ReadAheadFile file = prefetchFile;
@@ -114,10 +106,8 @@ final class ReadAheadScanner implements Closeable {
     }
   }
 
-  /**
-   * Tries to open the next file for prefetching. A failure is ignored here, because {@link #next}
-   * retries and reports it on reaching that file.
-   */
+  /// Tries to open the next file for prefetching. A failure is ignored here, because [#next]
+  /// retries and reports it on reaching that file.
   private boolean tryOpenNext() {
     try {
       openNext();
@@ -136,7 +126,7 @@ final class ReadAheadScanner implements Closeable {
     prefetchOffset = 0;
   }
 
-  /** Closes the current file, discarding unused prefetched chunks and their errors. */
+  /// Closes the current file, discarding unused prefetched chunks and their errors.
   private void closeCurrent() throws IOException {
     ReadAheadFile left = current;
     if (left == null) {

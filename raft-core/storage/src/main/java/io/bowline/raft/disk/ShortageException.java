@@ -9,13 +9,11 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/**
- * A local file operation failed for lack of disk space or file descriptors.
- *
- * <p>The JDK reports these errors only by the C library's text, which differs among libraries and
- * languages. They are therefore diagnosed by examining the file, with calls that need no
- * descriptor.
- */
+/// A local file operation failed for lack of disk space or file descriptors.
+///
+/// The JDK reports these errors only by the C library's text, which differs among libraries and
+/// languages. They are therefore diagnosed by examining the file, with calls that need no
+/// descriptor.
 final class ShortageException extends FileSystemException {
   private static final long serialVersionUID = 1L;
 
@@ -32,28 +30,26 @@ final class ShortageException extends FileSystemException {
         error instanceof FileSystemException named ? named.getReason() : error.getMessage());
   }
 
-  /** Creates the exception for a file that cannot grow. */
+  /// Creates the exception for a file that cannot grow.
   static ShortageException ofSpace(Path file, IOException cause) {
     return new ShortageException(file, cause, false);
   }
 
-  /** Returns whether descriptors are short, rather than blocks, inodes or a quota. */
+  /// Returns whether descriptors are short, rather than blocks, inodes or a quota.
   boolean lacksDescriptors() {
     return lacksDescriptors;
   }
 
-  /** Returns the exception to throw after the directory could not be opened. */
+  /// Returns the exception to throw after the directory could not be opened.
   static IOException diagnoseOpenDirectory(Path directory, IOException error) {
     return isUnexplained(error) && Files.isDirectory(directory)
         ? new ShortageException(directory, error, true)
         : error;
   }
 
-  /**
-   * Returns the exception to throw after the file could not be opened or created.
-   *
-   * @param forWriting whether write access was requested
-   */
+  /// Returns the exception to throw after the file could not be opened or created.
+  ///
+  /// @param forWriting whether write access was requested
   static IOException diagnoseOpen(Path file, boolean forWriting, IOException error) {
     if (!isUnexplained(error)) {
       return error;
@@ -73,7 +69,7 @@ final class ShortageException extends FileSystemException {
         : new ShortageException(file, error, !canOpen(directory));
   }
 
-  /** The JDK uses a subclass for each error that it recognizes. */
+  /// The JDK uses a subclass for each error that it recognizes.
   private static boolean isUnexplained(IOException error) {
     return error.getClass() == FileSystemException.class;
   }

@@ -1,7 +1,5 @@
-/**
- * File system access: the {@code Disk} interface, its local implementation, and the exceptions of
- * storage. Depends only on Bowline's logging.
- */
+/// File system access: the `Disk` interface, its local implementation, and the exceptions of
+/// storage. Depends only on Bowline's logging.
 @NullMarked
 package io.bowline.raft.disk;
 

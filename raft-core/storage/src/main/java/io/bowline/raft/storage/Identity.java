@@ -15,30 +15,28 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Identifies the replica that owns a storage, and records how far it has got in creating or joining
- * its group (durability.md rule F0). Immutable.
- *
- * <p>A custom storage chooses its own encoding, and replaces the stored identity atomically. It can
- * store the names by their {@code value()}, an incarnation by {@link Incarnation#toString}, a
- * membership by {@link Membership#encode}, and {@code founding} as its state's name and its record.
- * It must keep every component, including all the nonces of {@code starts}, with two exceptions:
- * {@code before} and {@link Past#recoveries} are always empty, because only the built-in storage's
- * offline commands and rebuilds add to them.
- *
- * @param incarnation random ID assigned when the replica was created
- * @param before the IDs of earlier replicas in this directory whose log files may remain, oldest
- *     first
- * @param list the initial membership passed to bootstrap
- * @param founding the group's agreed initial membership, and the progress of bootstrap (identity.md
- *     rule 1)
- * @param starts the boot IDs (a counter and a random number) of the current and recent starts
- *     (identity.md rule 11)
- * @param past whether the replica joined an existing group, and the forced recoveries that an
- *     operator ran on it
- * @param fence why the storage must not be opened (identity.md rule 12), or {@code null} if it may
- *     be opened
- */
+/// Identifies the replica that owns a storage, and records how far it has got in creating or
+/// joining its group (durability.md rule F0). Immutable.
+///
+/// A custom storage chooses its own encoding, and replaces the stored identity atomically. It can
+/// store the names by their `value()`, an incarnation by [Incarnation#toString], a membership by
+/// [Membership#encode], and `founding` as its state's name and its record. It must keep every
+/// component, including all the nonces of `starts`, with two exceptions: `before` and
+/// [Past#recoveries] are always empty, because only the built-in storage's offline commands and
+/// rebuilds add to them.
+///
+/// @param incarnation random ID assigned when the replica was created
+/// @param before the IDs of earlier replicas in this directory whose log files may remain, oldest
+///   first
+/// @param list the initial membership passed to bootstrap
+/// @param founding the group's agreed initial membership, and the progress of bootstrap
+///   (identity.md rule 1)
+/// @param starts the boot IDs (a counter and a random number) of the current and recent starts
+///   (identity.md rule 11)
+/// @param past whether the replica joined an existing group, and the forced recoveries that an
+///   operator ran on it
+/// @param fence why the storage must not be opened (identity.md rule 12), or `null` if it may be
+///   opened
 public record Identity(
     ClusterId cluster,
     GroupId group,
@@ -53,17 +51,15 @@ public record Identity(
   private static final int MAX_FENCE_REASON_LENGTH = 1_000;
   private static final int MAX_EARLIER_INCARNATIONS = 4096;
 
-  /** Copies the list of earlier incarnations. */
+  /// Copies the list of earlier incarnations.
   public Identity {
     before = List.copyOf(before);
   }
 
-  /**
-   * Creates the identity of a new replica.
-   *
-   * @param founding the initial bootstrap state, which says whether the replica creates a group or
-   *     joins one; if it joins, {@code list} contains only this node
-   */
+  /// Creates the identity of a new replica.
+  ///
+  /// @param founding the initial bootstrap state, which says whether the replica creates a group or
+  ///   joins one; if it joins, `list` contains only this node
   public static Identity begun(
       ClusterId cluster,
       GroupId group,
@@ -86,11 +82,9 @@ public record Identity(
         null);
   }
 
-  /**
-   * Returns the identity of a new replica that takes over this replica's directory. It has a new
-   * incarnation (random replica ID), counts its starts from 1 again, and may run even if this
-   * replica was barred from running (identity.md rules 16, 19).
-   */
+  /// Returns the identity of a new replica that takes over this replica's directory. It has a new
+  /// incarnation (random replica ID), counts its starts from 1 again, and may run even if this
+  /// replica was barred from running (identity.md rules 16, 19).
   public Identity reborn(Incarnation next, Founding ofGroup, Past since, long nonce) {
     List<Incarnation> earlier =
         new ArrayList<>(
@@ -101,46 +95,38 @@ public record Identity(
         cluster, group, node, next, earlier, list, ofGroup, Starts.first(nonce), since, null);
   }
 
-  /** Returns the current boot ID: the counter and nonce that identify this start of the replica. */
+  /// Returns the current boot ID: the counter and nonce that identify this start of the replica.
   public BootId current() {
     return starts.current();
   }
 
-  /** Returns the boot counter, which increases by one on every start. */
+  /// Returns the boot counter, which increases by one on every start.
   public long startCounter() {
     return starts.counter();
   }
 
-  /**
-   * Returns whether {@code bootId} identifies one of this replica's last 4,096 starts. If a peer
-   * remembers a start that is missing here, this storage may be an old copy (identity.md rule 12).
-   */
+  /// Returns whether `bootId` identifies one of this replica's last 4,096 starts. If a peer
+  /// remembers a start that is missing here, this storage may be an old copy (identity.md rule 12).
   public boolean holds(BootId bootId) {
     return starts.holds(bootId);
   }
 
-  /**
-   * Returns whether the replica is fenced (barred from running), for example because a peer found
-   * it to be a restored copy.
-   */
+  /// Returns whether the replica is fenced (barred from running), for example because a peer found
+  /// it to be a restored copy.
   public boolean fenced() {
     return fence != null;
   }
 
-  /**
-   * Returns the identity for the replica's next start, with an incremented boot counter and the
-   * given nonce.
-   */
+  /// Returns the identity for the replica's next start, with an incremented boot counter and the
+  /// given nonce.
   public Identity nextStart(long nonce) {
     return with(founding, starts.next(nonce), fence);
   }
 
-  /**
-   * Returns a copy in which bootstrap, the initial members' agreement to form the group, has
-   * progressed to {@code next} (identity.md rules 2 to 4).
-   *
-   * @throws IllegalStateException if the transition is not allowed
-   */
+  /// Returns a copy in which bootstrap, the initial members' agreement to form the group, has
+  /// progressed to `next` (identity.md rules 2 to 4).
+  ///
+  /// @throws IllegalStateException if the transition is not allowed
   public Identity movedTo(Founding next) {
     if (founding.isComplete()) {
       throw new IllegalStateException(
@@ -160,28 +146,22 @@ public record Identity(
     return with(next, starts, fence);
   }
 
-  /**
-   * Returns a copy that is fenced, so that no node can start with it. The reason is truncated to
-   * 1,000 characters.
-   */
+  /// Returns a copy that is fenced, so that no node can start with it. The reason is truncated to
+  /// 1,000 characters.
   public Identity fencedBecause(String why) {
     String reason = why.isBlank() ? "no reason was given" : why;
     return with(
         founding, starts, reason.substring(0, Math.min(reason.length(), MAX_FENCE_REASON_LENGTH)));
   }
 
-  /**
-   * Returns a copy without the fence that prevents a node from starting. Offline commands such as
-   * restore set that fence while they rewrite a directory, and remove it when they finish.
-   */
+  /// Returns a copy without the fence that prevents a node from starting. Offline commands such as
+  /// restore set that fence while they rewrite a directory, and remove it when they finish.
   public Identity unfenced() {
     return with(founding, starts, null);
   }
 
-  /**
-   * Throws {@link IllegalStateException} unless bootstrap is complete. No vote or entry may be
-   * written before then (durability.md rule O2).
-   */
+  /// Throws [IllegalStateException] unless bootstrap is complete. No vote or entry may be written
+  /// before then (durability.md rule O2).
   public void requireFounded() {
     if (!founding.isComplete()) {
       throw new IllegalStateException(
@@ -190,7 +170,7 @@ public record Identity(
     }
   }
 
-  /** Throws if this identity belongs to another cluster, group or node (durability.md rule F0). */
+  /// Throws if this identity belongs to another cluster, group or node (durability.md rule F0).
   public void requireOwner(String where, ClusterId ofCluster, GroupId ofGroup, NodeId ofNode)
       throws StorageException {
     requireSame(where, "cluster", cluster.value(), ofCluster.value());
@@ -198,7 +178,7 @@ public record Identity(
     requireSame(where, "node", node.value(), ofNode.value());
   }
 
-  /** Throws if the owner name found in a file differs from the expected one. */
+  /// Throws if the owner name found in a file differs from the expected one.
   public static void requireSame(String where, String what, String found, String wanted)
       throws StorageException {
     if (!found.equals(wanted)) {
@@ -215,7 +195,7 @@ public record Identity(
     }
   }
 
-  /** Throws if the replica is fenced, that is, barred from running (identity.md rule 12). */
+  /// Throws if the replica is fenced, that is, barred from running (identity.md rule 12).
   public void requireNotFenced(String where) throws StorageException {
     if (fenced()) {
       // Earlier releases stored fences that name their recover command.
@@ -231,72 +211,62 @@ public record Identity(
     return new Identity(cluster, group, node, incarnation, before, list, ofGroup, all, past, why);
   }
 
-  /**
-   * Returns whether {@code other} is the ID of this replica, or of an earlier replica whose
-   * directory and log it took over.
-   */
+  /// Returns whether `other` is the ID of this replica, or of an earlier replica whose directory
+  /// and log it took over.
   public boolean owns(Incarnation other) {
     return incarnation.equals(other) || before.contains(other);
   }
 
-  /**
-   * Records how a replica entered its group, and each time that an operator forced it to continue
-   * alone after the majority was lost.
-   *
-   * @param joined whether it was created to join an existing group, rather than as an initial
-   *     member
-   * @param recoveries the last 64 forced recoveries, oldest first
-   */
+  /// Records how a replica entered its group, and each time that an operator forced it to continue
+  /// alone after the majority was lost.
+  ///
+  /// @param joined whether it was created to join an existing group, rather than as an initial
+  ///   member
+  /// @param recoveries the last 64 forced recoveries, oldest first
   public record Past(boolean joined, List<Recovered> recoveries) {
     private static final int KEPT = 64;
 
-    /** Copies the list of forced recoveries, keeping only the newest 64. */
+    /// Copies the list of forced recoveries, keeping only the newest 64.
     public Past {
       recoveries =
           List.copyOf(recoveries.subList(Math.max(0, recoveries.size() - KEPT), recoveries.size()));
     }
 
-    /** Returns a copy with {@code next} added to the history of forced recoveries. */
+    /// Returns a copy with `next` added to the history of forced recoveries.
     public Past and(Recovered next) {
       List<Recovered> all = new ArrayList<>(recoveries);
       all.add(next);
       return new Past(joined, all);
     }
 
-    /**
-     * Returns whether this replica inherited the entries up to {@code index} from the group that
-     * {@code founding} identifies. That happens in a forced recovery, which creates a new group
-     * from one survivor's log.
-     */
+    /// Returns whether this replica inherited the entries up to `index` from the group that
+    /// `founding` identifies. That happens in a forced recovery, which creates a new group from one
+    /// survivor's log.
     public boolean inherits(FoundingId founding, long index) {
       return recoveries.stream()
           .anyMatch(one -> one.from().equals(founding) && index < one.entry().index());
     }
   }
 
-  /**
-   * Records one forced recovery, in which an operator made this replica the only member of a new
-   * group after the majority was lost (identity.md rule 19).
-   *
-   * @param from the bootstrap ID, which identifies the group as it was before the recovery
-   * @param entry the single-member membership entry that the recovery appended; earlier entries
-   *     were written by the old group
-   */
+  /// Records one forced recovery, in which an operator made this replica the only member of a new
+  /// group after the majority was lost (identity.md rule 19).
+  ///
+  /// @param from the bootstrap ID, which identifies the group as it was before the recovery
+  /// @param entry the single-member membership entry that the recovery appended; earlier entries
+  ///   were written by the old group
   public record Recovered(FoundingId from, EntryId entry) {}
 
-  /**
-   * The history of a replica's starts. Each start is identified by a boot ID, which consists of a
-   * counter and a random nonce. Peers remember it in order to detect a replica restored from an old
-   * copy (identity.md rule 11).
-   *
-   * @param counter the number of the latest start, beginning at 1
-   * @param nonces the random nonces of the last 4,096 starts, oldest first
-   */
+  /// The history of a replica's starts. Each start is identified by a boot ID, which consists of a
+  /// counter and a random nonce. Peers remember it in order to detect a replica restored from an
+  /// old copy (identity.md rule 11).
+  ///
+  /// @param counter the number of the latest start, beginning at 1
+  /// @param nonces the random nonces of the last 4,096 starts, oldest first
   public record Starts(long counter, List<Long> nonces) {
-    /** The number of most recent starts of the replica that the history retains. */
+    /// The number of most recent starts of the replica that the history retains.
     public static final int KEPT = 4096;
 
-    /** Checks that there is one nonce for each counted start, up to the retention limit. */
+    /// Checks that there is one nonce for each counted start, up to the retention limit.
     public Starts {
       nonces = List.copyOf(nonces);
       if (!FieldCodec.isSane(counter) || nonces.size() != Math.min(counter, KEPT)) {
@@ -310,15 +280,12 @@ public record Identity(
       }
     }
 
-    /** Creates the history for a replica's first start. */
+    /// Creates the history for a replica's first start.
     public static Starts first(long nonce) {
       return new Starts(1, List.of(nonce));
     }
 
-    /**
-     * Returns a copy that records one more start of the replica, identified by the random {@code
-     * nonce}.
-     */
+    /// Returns a copy that records one more start of the replica, identified by the random `nonce`.
     public Starts next(long nonce) {
       List<Long> kept =
           new ArrayList<>(nonces.subList(Math.max(0, nonces.size() + 1 - KEPT), nonces.size()));
@@ -326,16 +293,14 @@ public record Identity(
       return new Starts(counter + 1, kept);
     }
 
-    /** Returns the counter and nonce that identify the replica's latest start. */
+    /// Returns the counter and nonce that identify the replica's latest start.
     public BootId current() {
       return new BootId(counter, nonces.getLast());
     }
 
-    /**
-     * Returns whether the history contains the start that {@code bootId} identifies. A directory
-     * restored from a backup lacks the starts that happened after the backup, which is how it is
-     * detected.
-     */
+    /// Returns whether the history contains the start that `bootId` identifies. A directory
+    /// restored from a backup lacks the starts that happened after the backup, which is how it is
+    /// detected.
     public boolean holds(BootId bootId) {
       long ago = counter - bootId.counter();
       return ago >= 0
@@ -343,12 +308,10 @@ public record Identity(
           && nonces.get(nonces.size() - 1 - (int) ago) == bootId.nonce();
     }
 
-    /**
-     * Returns whether a start is too old for this history to tell whether it happened.
-     *
-     * @param bootId identifies the start
-     * @return true if its counter is below that of the oldest retained start
-     */
+    /// Returns whether a start is too old for this history to tell whether it happened.
+    ///
+    /// @param bootId identifies the start
+    /// @return true if its counter is below that of the oldest retained start
     public boolean hasForgotten(BootId bootId) {
       return bootId.counter() <= counter - nonces.size();
     }

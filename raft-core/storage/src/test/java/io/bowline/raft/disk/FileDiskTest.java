@@ -34,7 +34,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests positional I/O, directory operations and locks on the real file system. */
+/// Tests positional I/O, directory operations and locks on the real file system.
 class FileDiskTest {
   private static final int PAGE = 4096;
 
@@ -92,7 +92,7 @@ class FileDiskTest {
     assertThat(directory.resolve("data")).doesNotExist();
   }
 
-  /** A loop of links stands in for a missing permission, which does not stop root. */
+  /// A loop of links stands in for a missing permission, which does not stop root.
   @Test
   void pathThatCannotBeExaminedIsNotTakenForAMissingOne() throws Exception {
     Path loop = Files.createSymbolicLink(directory.resolve("loop"), Path.of("loop"));
@@ -106,7 +106,7 @@ class FileDiskTest {
     assertThat(disk.list(file.resolve("."))).isEmpty();
   }
 
-  /** Linux opens this directory of a zombie process, and then fails to read it. */
+  /// Linux opens this directory of a zombie process, and then fails to read it.
   @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux")
   void errorDuringAListingIsAnIoException() throws Exception {
@@ -264,7 +264,7 @@ class FileDiskTest {
     }
   }
 
-  /** Preview 16 and the offline tools take a POSIX lock, and see no PID of another container. */
+  /// Preview 16 and the offline tools take a POSIX lock, and see no PID of another container.
   @Test
   @Tag("slow")
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux")

@@ -6,14 +6,14 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 
-/** Checks a read against the known content of a file. */
+/// Checks a read against the known content of a file.
 final class FileReadAssertions {
   private static final int BEFORE = 5;
   private static final int AFTER = 7;
 
   private FileReadAssertions() {}
 
-  /** Reads into the middle of a buffer, checks the result and returns the number of bytes read. */
+  /// Reads into the middle of a buffer, checks the result and returns the number of bytes read.
   static int assertRead(DiskFile file, byte[] content, int at, int length) throws IOException {
     int end = BEFORE + length;
     ByteBuffer read = ByteBuffer.allocate(end + AFTER).position(BEFORE).limit(end);

@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** A child process that holds a lock until its standard input is closed. */
+/// A child process that holds a lock until its standard input is closed.
 final class LockHolder {
   private LockHolder() {}
 

@@ -17,7 +17,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that a scan of real files returns the right bytes for any read pattern. */
+/// Tests that a scan of real files returns the right bytes for any read pattern.
 class ReadAheadScannerTest {
   private static final int CHUNK = ReadAheadScanner.CHUNK_BYTES;
   private static final int PAGE = 4096;

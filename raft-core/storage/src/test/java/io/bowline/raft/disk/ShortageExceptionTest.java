@@ -15,7 +15,7 @@ import java.nio.file.StandardOpenOption;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that local errors are classified without reading their text. */
+/// Tests that local errors are classified without reading their text.
 class ShortageExceptionTest {
   private final IOException translated =
       new FileSystemException("file", null, "Zu viele offene Dateien");

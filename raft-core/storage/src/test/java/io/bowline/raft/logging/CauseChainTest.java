@@ -7,7 +7,7 @@ import java.io.IOException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests walks over the causes of an exception. */
+/// Tests walks over the causes of an exception.
 @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class CauseChainTest {
   private final IOException inner = new IOException("inner");

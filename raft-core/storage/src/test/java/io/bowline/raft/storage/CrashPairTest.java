@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests that a power cut during a restart loses nothing that a killed process left unsynced. */
+/// Tests that a power cut during a restart loses nothing that a killed process left unsynced.
 @Tag("slow")
 class CrashPairTest {
   enum Layout {
@@ -61,7 +61,7 @@ class CrashPairTest {
         : provider.bootstrap(CLUSTER, GROUP, NODE, INITIAL, random);
   }
 
-  /** Returns a disk with one entry of term 3, which the snapshots of this test also have. */
+  /// Returns a disk with one entry of term 3, which the snapshots of this test also have.
   private CrashDisk filled(Layout layout) throws IOException {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = StorageFixture.completeBootstrap(start(layout, disk));
@@ -70,7 +70,7 @@ class CrashPairTest {
     return disk.afterPowerCut(true);
   }
 
-  /** Checks that the log ends at or after the acknowledged index, and that no entry is missing. */
+  /// Checks that the log ends at or after the acknowledged index, and that no entry is missing.
   private void sweep(Layout layout, CrashPairSweep.Step killed) throws IOException {
     int checked =
         CrashPairSweep.run(
@@ -148,7 +148,7 @@ class CrashPairTest {
         });
   }
 
-  /** A marker that came back would delete the application's data of a recreated group. */
+  /// A marker that came back would delete the application's data of a recreated group.
   @Test
   void destroyJournalKeepsTheStateThatARestartHasSeen() throws IOException {
     CrashPairSweep.run(

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Puts bytes with valid checksums where they do not belong, in the files of an open storage. */
+/// Puts bytes with valid checksums where they do not belong, in the files of an open storage.
 class MisdirectedWriteTest {
   private static final int PAGE = 4096;
 
@@ -47,7 +47,7 @@ class MisdirectedWriteTest {
         .build();
   }
 
-  /** Overwrites the frame of a stored command with another entry of the same size. */
+  /// Overwrites the frame of a stored command with another entry of the same size.
   private void replaceFrame(Path file, String command, EntryBatch other) {
     byte[] content = disk.content(file);
     int at = new String(content, StandardCharsets.ISO_8859_1).indexOf(command) - Frame.HEADER_BYTES;
@@ -98,7 +98,7 @@ class MisdirectedWriteTest {
     assertCorrupt(() -> storage.read(1, 1));
   }
 
-  /** With many earlier entries, a read starts inside a block, and a check takes several steps. */
+  /// With many earlier entries, a read starts inside a block, and a check takes several steps.
   @ParameterizedTest
   @ValueSource(ints = {1, 1200})
   void groupLogRejectsAnEntryOfAnotherLog(int earlier) throws IOException {

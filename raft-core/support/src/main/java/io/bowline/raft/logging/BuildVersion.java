@@ -4,14 +4,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Properties;
 
-/** Identifies this build in the log, the status and the CLI. */
+/// Identifies this build in the log, the status and the CLI.
 public final class BuildVersion {
-  /** Tells the previews apart, because they all have the same Maven version. */
+  /// Tells the previews apart, because they all have the same Maven version.
   public static final int NUMBER = 17;
 
   private static final String RELEASE = "preview " + NUMBER;
 
-  /** The Maven version, if the jar declares one, and the release's name. */
+  /// The Maven version, if the jar declares one, and the release's name.
   public static final String TEXT = read();
 
   private BuildVersion() {}

@@ -2,17 +2,15 @@ package io.bowline.raft.logging;
 
 import java.util.HexFormat;
 
-/** Escapes the characters that let untrusted text forge a log line or control a terminal. */
+/// Escapes the characters that let untrusted text forge a log line or control a terminal.
 public final class ControlCharacters {
   private ControlCharacters() {}
 
-  /**
-   * Returns the text as one line, with control characters, Unicode line separators and
-   * bidirectional overrides replaced by their JSON escape sequences.
-   *
-   * <p>Backslashes are not escaped. Escaping twice is therefore harmless, and compact JSON keeps
-   * its value. The result is for display only and cannot be decoded.
-   */
+  /// Returns the text as one line, with control characters, Unicode line separators and
+  /// bidirectional overrides replaced by their JSON escape sequences.
+  ///
+  /// Backslashes are not escaped. Escaping twice is therefore harmless, and compact JSON keeps its
+  /// value. The result is for display only and cannot be decoded.
   public static String escape(String text) {
     if (!occurIn(text)) {
       return text;

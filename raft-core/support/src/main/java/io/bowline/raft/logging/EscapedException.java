@@ -4,13 +4,11 @@ import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A copy of an exception, for logging, whose message has its control characters escaped.
- *
- * <p>Logging backends print exception messages verbatim, and a state machine's exception often
- * quotes a client's command. The copy keeps the original's class name (in the message), stack
- * trace, causes and suppressed exceptions.
- */
+/// A copy of an exception, for logging, whose message has its control characters escaped.
+///
+/// Logging backends print exception messages verbatim, and a state machine's exception often quotes
+/// a client's command. The copy keeps the original's class name (in the message), stack trace,
+/// causes and suppressed exceptions.
 final class EscapedException extends Exception {
   private static final long serialVersionUID = 1L;
 
@@ -29,7 +27,7 @@ final class EscapedException extends Exception {
     }
   }
 
-  /** Returns the exception itself if it is safe to print, and an escaped copy otherwise. */
+  /// Returns the exception itself if it is safe to print, and an escaped copy otherwise.
   static @Nullable Throwable ifNeeded(@Nullable Throwable thrown) {
     return thrown != null && needsEscaping(thrown, new HashSet<>())
         ? new EscapedException(thrown, new HashSet<>())

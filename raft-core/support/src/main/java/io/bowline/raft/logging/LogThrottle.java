@@ -1,12 +1,10 @@
 package io.bowline.raft.logging;
 
-/**
- * Limits a recurring message to one per interval and counts the occurrences in between.
- *
- * <p>Not thread-safe.
- */
+/// Limits a recurring message to one per interval and counts the occurrences in between.
+///
+/// Not thread-safe.
 public final class LogThrottle {
-  /** The result of {@link #acquire} for an occurrence that must not be logged. */
+  /// The result of [#acquire] for an occurrence that must not be logged.
   public static final long SUPPRESSED = -1;
 
   private final long intervalNanos;
@@ -14,16 +12,14 @@ public final class LogThrottle {
   private long loggedAtNanos;
   private long suppressed;
 
-  /** Creates a throttle that lets the first occurrence through. */
+  /// Creates a throttle that lets the first occurrence through.
   public LogThrottle(long intervalNanos) {
     this.intervalNanos = intervalNanos;
   }
 
-  /**
-   * Records an occurrence.
-   *
-   * @return {@link #SUPPRESSED}, or the number of occurrences suppressed since the last message
-   */
+  /// Records an occurrence.
+  ///
+  /// @return [#SUPPRESSED], or the number of occurrences suppressed since the last message
   public long acquire(long nowNanos) {
     if (logged && nowNanos - loggedAtNanos < intervalNanos) {
       suppressed++;

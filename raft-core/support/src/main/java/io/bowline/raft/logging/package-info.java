@@ -1,7 +1,5 @@
-/**
- * Logging through slf4j, with node context, escaping, throttling and isolation from backend
- * failures.
- */
+/// Logging through slf4j, with node context, escaping, throttling and isolation from backend
+/// failures.
 @NullMarked
 package io.bowline.raft.logging;
 

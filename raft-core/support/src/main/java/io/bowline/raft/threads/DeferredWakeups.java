@@ -7,28 +7,26 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Defers waking worker threads while the current thread processes a batch that concerns many Raft
- * groups, such as the messages of one network read or the writes of one fsync. Each worker is woken
- * once, at the end of the batch. Otherwise a worker would wake up and go back to sleep once for
- * every group.
- *
- * <p>Code in a batch must not block. Batches may nest; wake-ups run when the outermost ends. All
- * state is thread-local.
- */
+/// Defers waking worker threads while the current thread processes a batch that concerns many Raft
+/// groups, such as the messages of one network read or the writes of one fsync. Each worker is
+/// woken once, at the end of the batch. Otherwise a worker would wake up and go back to sleep once
+/// for every group.
+///
+/// Code in a batch must not block. Batches may nest; wake-ups run when the outermost ends. All
+/// state is thread-local.
 public final class DeferredWakeups {
   private static final ThreadLocal<@Nullable DeferredWakeups> CURRENT = new ThreadLocal<>();
 
   private final Set<Runnable> deferred = new LinkedHashSet<>();
   private int depth;
 
-  /** The actions that await the end of the event loop's pass. If any, a task will run them. */
+  /// The actions that await the end of the event loop's pass. If any, a task will run them.
   private final Set<Runnable> afterPass = new LinkedHashSet<>();
 
-  /** Identifies the client connection that this thread read last. */
+  /// Identifies the client connection that this thread read last.
   private int lastConnection;
 
-  /** The event loop, while this thread reads one of several busy client connections. */
+  /// The event loop, while this thread reads one of several busy client connections.
   private @Nullable Executor sharedLoop;
 
   private DeferredWakeups() {}
@@ -42,7 +40,7 @@ public final class DeferredWakeups {
     return current;
   }
 
-  /** Runs the work on this thread, deferring wake-ups until it finishes. */
+  /// Runs the work on this thread, deferring wake-ups until it finishes.
   public static void run(Runnable work) {
     DeferredWakeups current = current();
     current.depth++;
@@ -55,12 +53,9 @@ public final class DeferredWakeups {
     }
   }
 
-  /**
-   * If this thread is inside {@code run}, postpones {@code wake}, an action that wakes another
-   * thread, until {@code run} ends and returns true. Otherwise returns false. An action that is
-   * postponed several times runs once, and actions run in the order in which they were first
-   * postponed.
-   */
+  /// If this thread is inside `run`, postpones `wake`, an action that wakes another thread, until
+  /// `run` ends and returns true. Otherwise returns false. An action that is postponed several
+  /// times runs once, and actions run in the order in which they were first postponed.
   public static boolean tryDefer(Runnable wake) {
     DeferredWakeups current = CURRENT.get();
     if (current == null || current.depth == 0) {
@@ -70,14 +65,12 @@ public final class DeferredWakeups {
     return true;
   }
 
-  /**
-   * Like {@link #run}, for one read of a client's connection. If this thread's previous such read
-   * was of another connection, several are busy, and the work may use {@link #tryDeferPastReads}.
-   *
-   * @param connection identifies the connection. It is a number, because a reference would retain a
-   *     closed one
-   * @param eventLoop runs a task on this thread, after it has read all connections that are ready
-   */
+  /// Like [#run], for one read of a client's connection. If this thread's previous such read was of
+  /// another connection, several are busy, and the work may use [#tryDeferPastReads].
+  ///
+  /// @param connection identifies the connection. It is a number, because a reference would retain
+  ///   a closed one
+  /// @param eventLoop runs a task on this thread, after it has read all connections that are ready
   public static void runClientRead(int connection, Executor eventLoop, Runnable work) {
     DeferredWakeups current = current();
     current.sharedLoop = connection == current.lastConnection ? null : eventLoop;
@@ -89,11 +82,9 @@ public final class DeferredWakeups {
     }
   }
 
-  /**
-   * If this thread is reading one of several busy client connections, postpones the action until it
-   * has read the others that are ready, and returns true. An action that is postponed several times
-   * runs once.
-   */
+  /// If this thread is reading one of several busy client connections, postpones the action until
+  /// it has read the others that are ready, and returns true. An action that is postponed several
+  /// times runs once.
   public static boolean tryDeferPastReads(Runnable action) {
     DeferredWakeups current = CURRENT.get();
     if (current == null || current.sharedLoop == null) {
@@ -111,13 +102,13 @@ public final class DeferredWakeups {
     actions.forEach(Runnable::run);
   }
 
-  /** Returns whether this thread is inside {@link #run}. */
+  /// Returns whether this thread is inside [#run].
   public static boolean isActive() {
     DeferredWakeups current = CURRENT.get();
     return current != null && current.depth > 0;
   }
 
-  /** Runs all deferred wake-ups, even if one throws. */
+  /// Runs all deferred wake-ups, even if one throws.
   private void wakeAll() {
     while (!deferred.isEmpty()) {
       Iterator<Runnable> all = deferred.iterator();

@@ -6,28 +6,26 @@ import java.io.OutputStream;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Stops a query before it exhausts the heap, because the JVM's own error could strike any thread
- * and halt the node. Commands, timers, snapshots and hashes must not use it: their results may not
- * depend on the heap.
- *
- * <p>Confined to one call of one query.
- */
+/// Stops a query before it exhausts the heap, because the JVM's own error could strike any thread
+/// and halt the node. Commands, timers, snapshots and hashes must not use it: their results may not
+/// depend on the heap.
+///
+/// Confined to one call of one query.
 public final class QueryHeapGuard {
-  /** A small query is never stopped, because another one must have filled the heap. */
+  /// A small query is never stopped, because another one must have filled the heap.
   private static final long UNCHECKED_BYTES = 1 << 20;
 
   private static final long CHECK_INTERVAL_BYTES = 32 << 10;
   private static final long ROW_OVERHEAD_BYTES = 100;
 
-  /** Commands and queries share codecs, and the application may wrap one codec in another. */
+  /// Commands and queries share codecs, and the application may wrap one codec in another.
   private static final ThreadLocal<Boolean> IS_ENCODING_REPLY =
       ThreadLocal.withInitial(() -> false);
 
   private long bytesUntilCheck = UNCHECKED_BYTES;
   private @Nullable HeapReserve reserve;
 
-  /** Runs the encoder of a query's reply, and allows its codec to check the heap. */
+  /// Runs the encoder of a query's reply, and allows its codec to check the heap.
   public static byte[] encodeReply(Supplier<byte[]> encoder) {
     IS_ENCODING_REPLY.set(true);
     try {
@@ -37,12 +35,12 @@ public final class QueryHeapGuard {
     }
   }
 
-  /** Returns whether this thread is inside {@link #encodeReply}. */
+  /// Returns whether this thread is inside [#encodeReply].
   public static boolean isEncodingReply() {
     return IS_ENCODING_REPLY.get();
   }
 
-  /** Returns a stream whose writes throw an {@link OutOfMemoryError} if the heap is almost full. */
+  /// Returns a stream whose writes throw an [OutOfMemoryError] if the heap is almost full.
   public OutputStream guard(OutputStream buffer) {
     return new FilterOutputStream(buffer) {
       @Override
@@ -53,7 +51,7 @@ public final class QueryHeapGuard {
     };
   }
 
-  /** Throws an {@link OutOfMemoryError} if the heap is almost full. */
+  /// Throws an [OutOfMemoryError] if the heap is almost full.
   public void onRowRead(byte[] key, byte[] value) {
     count(ROW_OVERHEAD_BYTES + key.length + value.length);
   }

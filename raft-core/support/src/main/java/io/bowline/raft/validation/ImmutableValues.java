@@ -19,13 +19,11 @@ import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Recognizes values that cannot change: the JDK's values and unmodifiable collections, protobuf
- * messages, and objects whose fields are final, if all their parts are such values too. Everything
- * else counts as mutable, also an object whose module hides its fields. Thread-safe.
- */
+/// Recognizes values that cannot change: the JDK's values and unmodifiable collections, protobuf
+/// messages, and objects whose fields are final, if all their parts are such values too. Everything
+/// else counts as mutable, also an object whose module hides its fields. Thread-safe.
 public final class ImmutableValues {
-  /** Ends the search in a cycle of objects. */
+  /// Ends the search in a cycle of objects.
   private static final int MAX_DEPTH = 32;
 
   private static final Set<Class<?>> JDK_VALUES =
@@ -48,11 +46,11 @@ public final class ImmutableValues {
           Currency.class,
           Locale.class);
 
-  /** By name, because protobuf is optional. */
+  /// By name, because protobuf is optional.
   private static final Set<String> PROTOBUF_VALUES =
       Set.of("com.google.protobuf.AbstractMessageLite", "com.google.protobuf.ByteString");
 
-  /** The fields that decide for each object of a class, or empty if all its objects are mutable. */
+  /// The fields that decide for each object of a class, or empty if all its objects are mutable.
   private static final ClassValue<Optional<List<Field>>> FIELDS =
       new ClassValue<>() {
         @Override
@@ -83,7 +81,7 @@ public final class ImmutableValues {
         };
   }
 
-  /** Whether {@code List.of} or its like made the object. A read-only view does not count. */
+  /// Whether `List.of` or its like made the object. A read-only view does not count.
   private static boolean isUnmodifiable(Object collection) {
     return collection.getClass().getName().startsWith("java.util.ImmutableCollections$");
   }

@@ -1,4 +1,4 @@
-/** Checks of the application's values, before they are proposed, stored or handed to a caller. */
+/// Checks of the application's values, before they are proposed, stored or handed to a caller.
 @NullMarked
 package io.bowline.raft.validation;
 

@@ -7,7 +7,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.slf4j.Logger;
 
-/** Tests that a failing logging backend cannot break its caller. */
+/// Tests that a failing logging backend cannot break its caller.
 class GuardedLoggerTest {
   @Test
   void backendErrorAndInterruptDoNotReachCaller() {

@@ -14,7 +14,7 @@ import org.slf4j.event.EventRecordingLogger;
 import org.slf4j.event.SubstituteLoggingEvent;
 import org.slf4j.helpers.SubstituteLogger;
 
-/** Untrusted text cannot add lines or terminal escape sequences to the log. */
+/// Untrusted text cannot add lines or terminal escape sequences to the log.
 class LogEscapingTest {
   private static final String RAW = "x\033[2J\r\nERROR forged";
   private static final String ESCAPED = "x\\u001b[2J\\r\\nERROR forged";

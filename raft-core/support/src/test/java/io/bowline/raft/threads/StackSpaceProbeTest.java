@@ -32,10 +32,8 @@ class StackSpaceProbeTest {
     }
   }
 
-  /**
-   * Runs the action with the least free stack that {@code StackSpaceProbe} accepts. Recurses until
-   * the stack overflows, and then unwinds one frame at a time until the check passes.
-   */
+  /// Runs the action with the least free stack that `StackSpaceProbe` accepts. Recurses until the
+  /// stack overflows, and then unwinds one frame at a time until the check passes.
   @SuppressWarnings("InfiniteRecursion")
   private <T> T callAtDeepestAdmittedFrame(Callable<T> action) throws Exception {
     try {

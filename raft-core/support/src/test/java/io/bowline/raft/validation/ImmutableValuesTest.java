@@ -41,7 +41,7 @@ class ImmutableValuesTest {
     final Loop next = this;
   }
 
-  /** Returns the value alone, and inside each container that is as immutable as its content. */
+  /// Returns the value alone, and inside each container that is as immutable as its content.
   private static Stream<Object> withContainers(Object value) {
     return Stream.of(
         value,

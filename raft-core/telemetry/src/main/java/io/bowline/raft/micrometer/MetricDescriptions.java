@@ -2,7 +2,7 @@ package io.bowline.raft.micrometer;
 
 import java.util.Map;
 
-/** The help text of each metric. A test checks that docs/operations/metrics.md matches. */
+/// The help text of each metric. A test checks that docs/operations/metrics.md matches.
 final class MetricDescriptions {
   static final Map<String, String> BY_NAME =
       Map.ofEntries(

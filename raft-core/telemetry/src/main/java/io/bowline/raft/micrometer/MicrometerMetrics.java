@@ -19,16 +19,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Publishes a host's metrics to Micrometer, which must be on the class path: {@code
- * RaftHost.builder().metrics(new MicrometerMetrics(registry))}. See docs/operations/metrics.md for
- * names and tags. Thread-safe.
- */
+/// Publishes a host's metrics to Micrometer, which must be on the class path:
+/// `RaftHost.builder().metrics(new MicrometerMetrics(registry))`. See docs/operations/metrics.md
+/// for names and tags. Thread-safe.
 public final class MicrometerMetrics implements RaftMetrics {
-  /**
-   * Histogram buckets from 100 µs to 100 s. There are few, because each adds a time series per
-   * timer and node.
-   */
+  /// Histogram buckets from 100 µs to 100 s. There are few, because each adds a time series per
+  /// timer and node.
   private static final Duration[] BUCKETS =
       LongStream.of(
               100,
@@ -56,7 +52,7 @@ public final class MicrometerMetrics implements RaftMetrics {
   private final boolean unitNeutral;
   private final Map<Node, Meters> nodes = new HashMap<>();
 
-  /** Creates a binder that registers its meters in {@code registry}. */
+  /// Creates a binder that registers its meters in `registry`.
   public MicrometerMetrics(MeterRegistry registry) {
     this(registry, false);
   }
@@ -66,19 +62,16 @@ public final class MicrometerMetrics implements RaftMetrics {
     this.unitNeutral = unitNeutral;
   }
 
-  /**
-   * Creates a binder for registries that choose their own time unit, such as OTLP's, which defaults
-   * to milliseconds. Timer names omit {@code .seconds}, counter names omit {@code .total}, and
-   * sizes declare the base unit {@code bytes}. A Prometheus registry exports the same names either
-   * way, except that the gauge {@code bowline_archive_timestamp_seconds} loses its suffix.
-   */
+  /// Creates a binder for registries that choose their own time unit, such as OTLP's, which
+  /// defaults to milliseconds. Timer names omit `.seconds`, counter names omit `.total`, and sizes
+  /// declare the base unit `bytes`. A Prometheus registry exports the same names either way, except
+  /// that the gauge `bowline_archive_timestamp_seconds` loses its suffix.
   public static MicrometerMetrics withUnitNeutralNames(MeterRegistry registry) {
     return new MicrometerMetrics(registry, true);
   }
 
-  /**
-   * Sizes keep their suffix: no registry rescales them, and snapshots have both a size and a timer.
-   */
+  /// Sizes keep their suffix: no registry rescales them, and snapshots have both a size and a
+  /// timer.
   private String meterName(String name) {
     return unitNeutral ? name.replaceFirst("\\.(seconds|total)$", "") : name;
   }
@@ -87,12 +80,10 @@ public final class MicrometerMetrics implements RaftMetrics {
     return unitNeutral && name.endsWith(".bytes") ? "bytes" : null;
   }
 
-  /**
-   * {@inheritDoc}
-   *
-   * <p>Reopening a group removes its previous meters. Otherwise the registry would keep the first
-   * gauge with each name and report stale values.
-   */
+  /// {@inheritDoc}
+  ///
+  /// Reopening a group removes its previous meters. Otherwise the registry would keep the first
+  /// gauge with each name and report stale values.
   @Override
   public synchronized Sink node(GroupId group, NodeId node) {
     Node key = new Node(group, node);
@@ -111,10 +102,8 @@ public final class MicrometerMetrics implements RaftMetrics {
     nodes.remove(key, meters);
   }
 
-  /**
-   * One node's meters, each registered on first use. Uses the meter builders, because older
-   * Micrometer versions lack the registry overloads for {@code Tags}.
-   */
+  /// One node's meters, each registered on first use. Uses the meter builders, because older
+  /// Micrometer versions lack the registry overloads for `Tags`.
   private final class Meters implements Sink {
     private record PeerGauge(String name, NodeId peer) {}
 

@@ -1,7 +1,5 @@
-/**
- * Publishes a host's metrics to a Micrometer registry through {@code MicrometerMetrics}. Micrometer
- * is optional, so add {@code io.micrometer:micrometer-core} to your own dependencies.
- */
+/// Publishes a host's metrics to a Micrometer registry through `MicrometerMetrics`. Micrometer is
+/// optional, so add `io.micrometer:micrometer-core` to your own dependencies.
 @NullMarked
 package io.bowline.raft.micrometer;
 

@@ -17,21 +17,16 @@ import io.opentelemetry.context.Context;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Traces commands with OpenTelemetry. The caller records a {@code bowline.submit} span. For each
- * attempt, the leader records {@code bowline.propose} with the children {@code bowline.fsync},
- * {@code bowline.replicate} and {@code bowline.apply}. The first is absent if the leader replies
- * before its own fsync ends. The SDK's sampler decides at the submit span. Thread-safe.
- */
+/// Traces commands with OpenTelemetry. The caller records a `bowline.submit` span. For each
+/// attempt, the leader records `bowline.propose` with the children `bowline.fsync`,
+/// `bowline.replicate` and `bowline.apply`. The first is absent if the leader replies before its
+/// own fsync ends. The SDK's sampler decides at the submit span. Thread-safe.
 public final class OpenTelemetryTracer implements Tracer {
   private static final int HEX_DIGITS = 16;
 
   private final io.opentelemetry.api.trace.Tracer spans;
 
-  /**
-   * Creates a tracer to pass to {@code RaftHost.Builder.tracer} or {@code
-   * RaftClientBuilder.tracer}.
-   */
+  /// Creates a tracer to pass to `RaftHost.Builder.tracer` or `RaftClientBuilder.tracer`.
   public OpenTelemetryTracer(OpenTelemetry telemetry) {
     this.spans = telemetry.getTracer("io.bowline.raft");
   }

@@ -1,7 +1,5 @@
-/**
- * Traces commands through {@code OpenTelemetryTracer}, which runs on caller and node threads.
- * OpenTelemetry is an optional dependency that only this package needs.
- */
+/// Traces commands through `OpenTelemetryTracer`, which runs on caller and node threads.
+/// OpenTelemetry is an optional dependency that only this package needs.
 @NullMarked
 package io.bowline.raft.opentelemetry;
 

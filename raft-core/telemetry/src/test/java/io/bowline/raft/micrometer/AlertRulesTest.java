@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Evaluates the shipped alert rules and dashboard queries with Prometheus's promtool. */
+/// Evaluates the shipped alert rules and dashboard queries with Prometheus's promtool.
 @Tag("slow")
 @Timeout(60)
 class AlertRulesTest {

@@ -23,10 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Checks that the emitted metrics, their help texts, the metrics page, the alerts and the dashboard
- * agree.
- */
+/// Checks that the emitted metrics, their help texts, the metrics page, the alerts and the
+/// dashboard agree.
 class MetricsPageTest {
   private static final Path OPERATIONS = Path.of("../../docs/operations");
 
@@ -104,7 +102,7 @@ class MetricsPageTest {
         .allSatisfy(name -> assertThat(exported).as(name).anyMatch(one -> one.matches(name)));
   }
 
-  /** Reports each metric with its documented type, and returns the names that a scrape shows. */
+  /// Reports each metric with its documented type, and returns the names that a scrape shows.
   private static List<String> exportEveryMetric(boolean unitNeutral) {
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     RaftMetrics metrics =

@@ -7,14 +7,14 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
-/** Checks that each adapter works without the library of the other. */
+/// Checks that each adapter works without the library of the other.
 @AnalyzeClasses(
     packages = {"io.bowline.raft.micrometer", "io.bowline.raft.opentelemetry"},
     importOptions = ImportOption.DoNotIncludeTests.class)
 class TelemetryArchitectureTest {
   private static final String RAFT = "io.bowline.raft";
 
-  /** Micrometer is optional, so only its own package may depend on it. */
+  /// Micrometer is optional, so only its own package may depend on it.
   @ArchTest
   static final ArchRule onePackageNeedsMicrometer =
       noClasses()
@@ -24,7 +24,7 @@ class TelemetryArchitectureTest {
           .dependOnClassesThat()
           .resideInAnyPackage("io.micrometer..", RAFT + ".micrometer");
 
-  /** OpenTelemetry is optional, so only its own package may depend on it. */
+  /// OpenTelemetry is optional, so only its own package may depend on it.
   @ArchTest
   static final ArchRule onePackageNeedsOpenTelemetry =
       noClasses()

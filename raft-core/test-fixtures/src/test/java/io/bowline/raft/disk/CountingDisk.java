@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A disk that counts open files and can simulate a file descriptor limit. */
+/// A disk that counts open files and can simulate a file descriptor limit.
 public final class CountingDisk extends ForwardingDisk {
   private final AtomicInteger open = new AtomicInteger();
   private volatile int peakOpen;
@@ -16,7 +16,7 @@ public final class CountingDisk extends ForwardingDisk {
     super(disk);
   }
 
-  /** Sets the maximum number of open files. */
+  /// Sets the maximum number of open files.
   public void limitTo(int files) {
     limit = files;
   }
@@ -25,7 +25,7 @@ public final class CountingDisk extends ForwardingDisk {
     return open.get();
   }
 
-  /** Returns the highest number of files that were open at once. */
+  /// Returns the highest number of files that were open at once.
   public int peakOpen() {
     return peakOpen;
   }

@@ -20,24 +20,22 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An in-memory disk with the failure model of docs/design/durability.md. Each file has durable
- * content and page cache content. A write changes the cache, and an fsync copies the dirty 512-byte
- * sectors to the disk. Directory entries are cached likewise. Mutating operations are counted, so a
- * test can inject a power cut before any of them.
- */
+/// An in-memory disk with the failure model of docs/design/durability.md. Each file has durable
+/// content and page cache content. A write changes the cache, and an fsync copies the dirty
+/// 512-byte sectors to the disk. Directory entries are cached likewise. Mutating operations are
+/// counted, so a test can inject a power cut before any of them.
 public final class CrashDisk implements Disk {
   private static final int MAX_UNSYNCED = 12;
   public static final int SECTOR = 512;
 
-  /** Thrown at a simulated power cut, to stop the code under test. */
+  /// Thrown at a simulated power cut, to stop the code under test.
   public static final class PowerCut extends Error {
     private static final long serialVersionUID = 1L;
 
     private PowerCut() {}
   }
 
-  /** A file sector or directory change that has not been fsynced. */
+  /// A file sector or directory change that has not been fsynced.
   public record Unsynced(int inode, int sector, int change) {}
 
   private static final class Inode {
@@ -83,7 +81,7 @@ public final class CrashDisk implements Disk {
     }
   }
 
-  /** An atomic directory change, such as a rename. A null inode deletes the name. */
+  /// An atomic directory change, such as a rename. A null inode deletes the name.
   private record Change(Path directory, Map<Path, @Nullable Inode> names) {}
 
   private final Set<Path> directories = new HashSet<>();
@@ -100,30 +98,28 @@ public final class CrashDisk implements Disk {
   private int writeUnit = 1;
   private long written;
 
-  /** Creates an empty disk with unlimited capacity. */
+  /// Creates an empty disk with unlimited capacity.
   public CrashDisk() {}
 
   // ---- Test controls
 
-  /** Returns the number of mutating operations so far. */
+  /// Returns the number of mutating operations so far.
   public synchronized int operations() {
     return operations;
   }
 
-  /** Cuts the power before the given operation, counted from 0. */
+  /// Cuts the power before the given operation, counted from 0.
   public synchronized void cutBefore(int operation) {
     cutAt = operation;
   }
 
-  /**
-   * Fails the given upcoming fsync (1 is the next). Its pages are marked clean but never reach the
-   * disk.
-   */
+  /// Fails the given upcoming fsync (1 is the next). Its pages are marked clean but never reach the
+  /// disk.
   public synchronized void failFsync(int which) {
     failForceIn = which;
   }
 
-  /** Limits the total size of all files. */
+  /// Limits the total size of all files.
   public synchronized void limitTo(long bytes) {
     capacity = bytes;
   }
@@ -133,18 +129,18 @@ public final class CrashDisk implements Disk {
     return capacity - used();
   }
 
-  /** Sets the preferred write alignment, in bytes, that this disk's files report. */
+  /// Sets the preferred write alignment, in bytes, that this disk's files report.
   public synchronized CrashDisk withWriteUnit(int bytes) {
     writeUnit = bytes;
     return this;
   }
 
-  /** Returns the total size of all files. */
+  /// Returns the total size of all files.
   public synchronized long used() {
     return cached.values().stream().mapToLong(inode -> inode.cache.length).sum();
   }
 
-  /** Returns the total bytes written, including overwrites. */
+  /// Returns the total bytes written, including overwrites.
   public synchronized long written() {
     return written;
   }
@@ -153,7 +149,7 @@ public final class CrashDisk implements Disk {
     return reads;
   }
 
-  /** Returns the changes that a power cut could lose. */
+  /// Returns the changes that a power cut could lose.
   public synchronized List<Unsynced> unsynced() {
     List<Unsynced> all = new ArrayList<>();
     for (Inode inode : inodes()) {
@@ -180,7 +176,7 @@ public final class CrashDisk implements Disk {
     return byId.values();
   }
 
-  /** Returns the disk after a power cut in which only the given unsynced changes survive. */
+  /// Returns the disk after a power cut in which only the given unsynced changes survive.
   public synchronized CrashDisk afterPowerCut(Set<Unsynced> surviving) {
     CrashDisk copy = copy();
     for (Inode inode : copy.inodes()) {
@@ -198,7 +194,7 @@ public final class CrashDisk implements Disk {
     return copy.forgetCache();
   }
 
-  /** Returns the disk after a power cut in which all unsynced changes survive, or none. */
+  /// Returns the disk after a power cut in which all unsynced changes survive, or none.
   public synchronized CrashDisk afterPowerCut(boolean survives) {
     return afterPowerCut(survives ? new HashSet<>(unsynced()) : Set.of());
   }
@@ -214,7 +210,7 @@ public final class CrashDisk implements Disk {
     return restarted();
   }
 
-  /** Returns the disk after a process crash, which preserves the page cache. */
+  /// Returns the disk after a process crash, which preserves the page cache.
   public synchronized CrashDisk afterProcessCrash() {
     return copy().restarted();
   }
@@ -252,7 +248,7 @@ public final class CrashDisk implements Disk {
     return copies.computeIfAbsent(inode.id, _ -> inode.copy());
   }
 
-  /** Returns the file's content in the page cache. */
+  /// Returns the file's content in the page cache.
   public synchronized byte[] content(Path file) {
     Inode inode = cached.get(file);
     if (inode == null) {
@@ -261,7 +257,7 @@ public final class CrashDisk implements Disk {
     return inode.cache;
   }
 
-  /** Replaces a file's content in both the cache and the disk, to simulate corruption. */
+  /// Replaces a file's content in both the cache and the disk, to simulate corruption.
   public synchronized void overwrite(Path file, byte[] content) {
     Inode inode = new Inode(++inodes);
     inode.cache = content.clone();
@@ -270,7 +266,7 @@ public final class CrashDisk implements Disk {
     durable.put(file, inode);
   }
 
-  /** Deletes a file from both the cache and the disk. */
+  /// Deletes a file from both the cache and the disk.
   public synchronized void lose(Path file) {
     cached.remove(file);
     durable.remove(file);
@@ -280,10 +276,8 @@ public final class CrashDisk implements Disk {
     return cached.keySet();
   }
 
-  /**
-   * Returns every possible state after a crash: a process crash, and a power cut with each subset
-   * of unsynced changes.
-   */
+  /// Returns every possible state after a crash: a process crash, and a power cut with each subset
+  /// of unsynced changes.
   public List<CrashDisk> crashStates() {
     List<Unsynced> unsynced = unsynced();
     if (unsynced.size() > MAX_UNSYNCED) {
@@ -303,10 +297,8 @@ public final class CrashDisk implements Disk {
     return all;
   }
 
-  /**
-   * Samples the states after a crash: a process crash, loss of all unsynced changes, and random
-   * subsets.
-   */
+  /// Samples the states after a crash: a process crash, loss of all unsynced changes, and random
+  /// subsets.
   public List<CrashDisk> sampleCrashStates(Random random, int mixtures) {
     List<Unsynced> unsynced = unsynced();
     List<CrashDisk> some = new ArrayList<>();

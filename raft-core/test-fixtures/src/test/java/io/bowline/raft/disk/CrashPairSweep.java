@@ -6,27 +6,23 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/**
- * Kills a process before each of its disk operations, and then cuts the power before each operation
- * of the next process. The second process sees changes that are not durable, so the sweep finds
- * code that relies on them (durability.md rule D-h).
- */
+/// Kills a process before each of its disk operations, and then cuts the power before each
+/// operation of the next process. The second process sees changes that are not durable, so the
+/// sweep finds code that relies on them (durability.md rule D-h).
 public final class CrashPairSweep {
-  /** The work of one process. */
+  /// The work of one process.
   public interface Step {
     void run(CrashDisk disk) throws IOException;
   }
 
   private CrashPairSweep() {}
 
-  /**
-   * Runs the sweep. The steps run depth first, so {@code check} may read variables in which the two
-   * latest processes have noted what they acknowledged.
-   *
-   * @param initial the disk before the first process; it is not changed
-   * @param check verifies a disk after the power cut, and may change it
-   * @return the number of disks checked
-   */
+  /// Runs the sweep. The steps run depth first, so `check` may read variables in which the two
+  /// latest processes have noted what they acknowledged.
+  ///
+  /// @param initial the disk before the first process; it is not changed
+  /// @param check verifies a disk after the power cut, and may change it
+  /// @return the number of disks checked
   public static int run(CrashDisk initial, Step killed, Step restart, Step check)
       throws IOException {
     int checked = 0;
@@ -53,7 +49,7 @@ public final class CrashPairSweep {
     return checked;
   }
 
-  /** Returns false if the step ended before it reached the operation. */
+  /// Returns false if the step ended before it reached the operation.
   private static boolean interrupt(CrashDisk disk, int operation, Step step) throws IOException {
     disk.cutBefore(operation);
     try {
@@ -64,7 +60,7 @@ public final class CrashPairSweep {
     }
   }
 
-  /** Keeps nothing, each directory change alone, and everything but each directory change. */
+  /// Keeps nothing, each directory change alone, and everything but each directory change.
   private static Set<Set<CrashDisk.Unsynced>> survivors(List<CrashDisk.Unsynced> unsynced) {
     Set<Set<CrashDisk.Unsynced>> choices = new LinkedHashSet<>();
     choices.add(Set.of());

@@ -7,12 +7,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/**
- * A disk that runs a test's hooks before its operations. A hook fails an operation by throwing,
- * stalls it by blocking, or only counts it. Hooks run on the calling thread. Thread-safe.
- */
+/// A disk that runs a test's hooks before its operations. A hook fails an operation by throwing,
+/// stalls it by blocking, or only counts it. Hooks run on the calling thread. Thread-safe.
 public class InterceptingDisk extends ForwardingDisk {
-  /** The operations that can be intercepted. {@code FORCE} covers both forms of a file's fsync. */
+  /// The operations that can be intercepted. `FORCE` covers both forms of a file's fsync.
   public enum Operation {
     LIST,
     OPEN,
@@ -24,15 +22,13 @@ public class InterceptingDisk extends ForwardingDisk {
     FORCE
   }
 
-  /**
-   * An operation that is about to run.
-   *
-   * @param path the directory, or the name under which the file was opened
-   * @param end the position after the last byte of a read or write, otherwise 0
-   */
+  /// An operation that is about to run.
+  ///
+  /// @param path the directory, or the name under which the file was opened
+  /// @param end the position after the last byte of a read or write, otherwise 0
   public record Call(Path path, long end) {}
 
-  /** Runs before an operation. If it throws, the operation fails with that exception. */
+  /// Runs before an operation. If it throws, the operation fails with that exception.
   public interface Hook {
     void run(Call call) throws IOException;
   }
@@ -47,12 +43,12 @@ public class InterceptingDisk extends ForwardingDisk {
     this.disk = disk;
   }
 
-  /** Adds a hook for one operation, and returns this disk. */
+  /// Adds a hook for one operation, and returns this disk.
   public final InterceptingDisk before(Operation operation, Hook hook) {
     return before(Set.of(operation), hook);
   }
 
-  /** Adds a hook for several operations, and returns this disk. */
+  /// Adds a hook for several operations, and returns this disk.
   public final InterceptingDisk before(Set<Operation> operations, Hook hook) {
     hooks.add(new Registration(operations, hook));
     return this;

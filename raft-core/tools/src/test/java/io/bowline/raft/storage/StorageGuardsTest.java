@@ -50,10 +50,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Tests that storage protects its data against operator mistakes and disk errors. Every test runs
- * against both the single-group directory and the log shared by several groups.
- */
+/// Tests that storage protects its data against operator mistakes and disk errors. Every test runs
+/// against both the single-group directory and the log shared by several groups.
 @DisabledOnOs(OS.WINDOWS)
 class StorageGuardsTest {
   enum Layout {
@@ -298,10 +296,8 @@ class StorageGuardsTest {
     }
   }
 
-  /**
-   * Repeats a workload that fills and compacts several log files, making a different fsync fail
-   * each time.
-   */
+  /// Repeats a workload that fills and compacts several log files, making a different fsync fail
+  /// each time.
   @ParameterizedTest
   @EnumSource
   void failedFsyncIsNotRetriedEvenIfItReportsAFullDisk(Layout layout) throws IOException {
@@ -377,7 +373,7 @@ class StorageGuardsTest {
     return log.storageProvider(GROUP);
   }
 
-  /** Bootstraps a replica and moves it to term 3. */
+  /// Bootstraps a replica and moves it to term 3.
   private RaftStorage create(Layout layout) throws IOException {
     return create(layout, 3);
   }
@@ -412,7 +408,7 @@ class StorageGuardsTest {
     }
   }
 
-  /** Creates the directory, and returns once another process has opened it and run the action. */
+  /// Creates the directory, and returns once another process has opened it and run the action.
   private Process startHolder(Layout layout, String action) throws IOException {
     createAndClose(layout);
     Process holder =
@@ -439,10 +435,8 @@ class StorageGuardsTest {
     return holder;
   }
 
-  /**
-   * A child process that opens a data directory, optionally copies or closes it, and then stays
-   * alive until its standard input is closed.
-   */
+  /// A child process that opens a data directory, optionally copies or closes it, and then stays
+  /// alive until its standard input is closed.
   static final class Holder {
     private Holder() {}
 

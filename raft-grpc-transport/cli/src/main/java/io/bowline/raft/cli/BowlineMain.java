@@ -21,7 +21,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** Entry point of the {@code bowline} command. */
+/// Entry point of the `bowline` command.
 @Command(
     name = "bowline",
     mixinStandardHelpOptions = true,
@@ -70,7 +70,7 @@ public final class BowlineMain {
     spec.commandLine().printVersionHelp(spec.commandLine().getOut());
   }
 
-  /** Returns the parser, with the version and the examples in its help. */
+  /// Returns the parser, with the version and the examples in its help.
   public static CommandLine commandLine() {
     CommandLine root = new CommandLine(new BowlineMain()).setCaseInsensitiveEnumValuesAllowed(true);
     CommandHelp.install(root);

@@ -10,16 +10,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.AutoComplete;
 
-/**
- * Tests the main admin commands on two in-process hosts. {@link AdminTourTest} covers all commands.
- */
+/// Tests the main admin commands on two in-process hosts. [AdminTourTest] covers all commands.
 class AdminCommandTest {
   @TempDir Path directory;
 
-  /**
-   * Returns whether OpenSSL 3 is installed. Issuing test certificates needs {@code x509
-   * -copy_extensions}, which older versions and LibreSSL lack.
-   */
+  /// Returns whether OpenSSL 3 is installed. Issuing test certificates needs `x509
+  /// -copy_extensions`, which older versions and LibreSSL lack.
   private static String run(int exit, String command) {
     CommandOutput output = CommandOutput.of(command.split(" ", -1));
     assertThat(output.exit()).as("%s: %s", command, output).isEqualTo(exit);

@@ -35,10 +35,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs CLI commands against a three-process cluster, asserts their exit codes and output, and
- * records a transcript.
- */
+/// Runs CLI commands against a three-process cluster, asserts their exit codes and output, and
+/// records a transcript.
 final class AdminFixture implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -47,7 +45,7 @@ final class AdminFixture implements AutoCloseable {
   final ProcessCluster nodes;
   final StringBuilder transcript = new StringBuilder();
 
-  /** The commands that the cluster has refused so far, each recorded as "command REASON". */
+  /// The commands that the cluster has refused so far, each recorded as "command REASON".
   final Set<String> refusals = ConcurrentHashMap.newKeySet();
 
   private final String format;
@@ -56,7 +54,7 @@ final class AdminFixture implements AutoCloseable {
   private final GrpcAdmin admin;
   private final PrintStream console = System.out;
 
-  /** Captures {@code System.out} per thread, because some commands run concurrently. */
+  /// Captures `System.out` per thread, because some commands run concurrently.
   private static final InheritableThreadLocal<@Nullable OutputStream> TERMINAL =
       new InheritableThreadLocal<>();
 
@@ -106,7 +104,7 @@ final class AdminFixture implements AutoCloseable {
     IntStream.rangeClosed(1, 3).forEach(node -> sendControl(node, line));
   }
 
-  /** Bootstraps a group on the first {@code size} nodes and makes n1 its leader. */
+  /// Bootstraps a group on the first `size` nodes and makes n1 its leader.
   void bootstrap(String group, int size) {
     String members =
         IntStream.rangeClosed(1, size)
@@ -117,7 +115,7 @@ final class AdminFixture implements AutoCloseable {
     makeN1Leader(group);
   }
 
-  /** Transfers leadership to n1 and waits until all members are healthy. */
+  /// Transfers leadership to n1 and waits until all members are healthy.
   void makeN1Leader(String group) {
     await()
         .atMost(TIMEOUT)
@@ -142,7 +140,7 @@ final class AdminFixture implements AutoCloseable {
         });
   }
 
-  /** Returns the group's status on n1. */
+  /// Returns the group's status on n1.
   GroupView view(String group) throws IOException {
     return admin.status(address(1), group, TIMEOUT).getGroups(0);
   }
@@ -151,7 +149,7 @@ final class AdminFixture implements AutoCloseable {
     await().atMost(TIMEOUT).until(() -> condition.test(view(group)));
   }
 
-  /** Starts an extra in-process host that waits to join the group. */
+  /// Starts an extra in-process host that waits to join the group.
   AdminTestHost startJoiningHost(String id, String group) throws IOException, RaftException {
     authority.issue("node/" + id);
     AdminTestHost guest = new AdminTestHost(directory, "shop", id, "127.0.0.1:" + unusedPort());
@@ -160,10 +158,8 @@ final class AdminFixture implements AutoCloseable {
     return guest;
   }
 
-  /**
-   * Returns a port that this fixture has not used before, because the address of a closed host may
-   * still be in the membership.
-   */
+  /// Returns a port that this fixture has not used before, because the address of a closed host may
+  /// still be in the membership.
   int unusedPort() {
     int port;
     do {
@@ -182,12 +178,12 @@ final class AdminFixture implements AutoCloseable {
         .append("\n\n```\n");
   }
 
-  /** Adds a comment to the transcript. */
+  /// Adds a comment to the transcript.
   void note(String text) {
     transcript.append("# ").append(text).append('\n');
   }
 
-  /** Runs a command without adding it to the transcript. */
+  /// Runs a command without adding it to the transcript.
   CommandOutput runUnrecorded(String command) {
     return runUnrecorded(command, new ByteArrayOutputStream());
   }
@@ -215,12 +211,12 @@ final class AdminFixture implements AutoCloseable {
     }
   }
 
-  /** Runs a command on a new thread. Pass the result to {@link #recordAndAssert} to record it. */
+  /// Runs a command on a new thread. Pass the result to [#recordAndAssert] to record it.
   CompletableFuture<CommandOutput> runAsync(String command) {
     return runAsync(command, new ByteArrayOutputStream());
   }
 
-  /** Also lets the caller read the output while the command runs. */
+  /// Also lets the caller read the output while the command runs.
   CompletableFuture<CommandOutput> runAsync(String command, ByteArrayOutputStream out) {
     return CompletableFuture.supplyAsync(
         () -> runUnrecorded(command, out), task -> new Thread(task).start());

@@ -12,10 +12,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/**
- * Scenarios that make admin commands fail with each possible refusal reason. Scenarios that inject
- * faults use groups of their own, so that they do not interrupt the test's background writes.
- */
+/// Scenarios that make admin commands fail with each possible refusal reason. Scenarios that inject
+/// faults use groups of their own, so that they do not interrupt the test's background writes.
 final class AdminRefusalScenarios {
   private final AdminFixture tour;
   private final String unusedAddress;
@@ -202,7 +200,7 @@ final class AdminRefusalScenarios {
     tour.sendControl(1, "close lost");
   }
 
-  /** Writes commands of 1,000 bytes, and waits until n1 has applied them. */
+  /// Writes commands of 1,000 bytes, and waits until n1 has applied them.
   private void write(String group, int count) throws IOException {
     long applied = tour.view(group).getApplied() + count;
     tour.sendControl(1, "write " + group + " " + "x".repeat(1_000) + " " + count);

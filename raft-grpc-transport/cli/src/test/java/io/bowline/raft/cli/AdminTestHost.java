@@ -34,22 +34,18 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-/**
- * A test host with TLS and the admin service. Control commands open its groups and inject faults.
- * Process arguments: {@code DIRECTORY CLUSTER ID ADDRESS}.
- */
+/// A test host with TLS and the admin service. Control commands open its groups and inject faults.
+/// Process arguments: `DIRECTORY CLUSTER ID ADDRESS`.
 final class AdminTestHost implements AutoCloseable {
-  /**
-   * The configuration of the group "stuck", whose leader must stay for several commands although it
-   * cannot commit. Such a leader steps down after five election timeouts.
-   */
+  /// The configuration of the group "stuck", whose leader must stay for several commands although
+  /// it cannot commit. Such a leader steps down after five election timeouts.
   private static final RaftConfig PATIENT =
       RaftConfig.builder().electionTimeout(Duration.ofSeconds(5)).build();
 
   final RaftHost host;
   private final Path data;
 
-  /** The active faults, each as "GROUP FAULT". */
+  /// The active faults, each as "GROUP FAULT".
   private final Set<String> faults = ConcurrentHashMap.newKeySet();
 
   private final Map<GroupId, Set<Peer>> peers = new ConcurrentHashMap<>();
@@ -97,11 +93,9 @@ final class AdminTestHost implements AutoCloseable {
     }
   }
 
-  /**
-   * Executes a control command and returns "ok" or the error. The commands are {@code found GROUP
-   * ID=ADDRESS...} (bootstrap), {@code join|resume|close GROUP}, {@code on|off GROUP FAULT} and
-   * {@code write GROUP WORD COUNT}.
-   */
+  /// Executes a control command and returns "ok" or the error. The commands are `found GROUP
+  /// ID=ADDRESS...` (bootstrap), `join|resume|close GROUP`, `on|off GROUP FAULT` and `write GROUP
+  /// WORD COUNT`.
   String execute(String line) {
     List<String> words = List.of(line.split(" ", -1));
     String group = words.get(1);

@@ -30,11 +30,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Runs every admin command and triggers every refusal against three processes with TLS, under an
- * open-loop load of {@code -Dtour.rate} writes per second. Writes the transcripts to {@code
- * target}. Run it with {@code -Plong -Dtest=AdminTourTest}.
- */
+/// Runs every admin command and triggers every refusal against three processes with TLS, under an
+/// open-loop load of `-Dtour.rate` writes per second. Writes the transcripts to `target`. Run it
+/// with `-Plong -Dtest=AdminTourTest`.
 @Tag("long")
 @Timeout(600)
 class AdminTourTest {

@@ -56,7 +56,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs {@code admin archive}, {@code archive list} and {@code archive verify} on real hosts. */
+/// Runs `admin archive`, `archive list` and `archive verify` on real hosts.
 class ArchiveCommandTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final GroupId ROOT = GroupId.of("root");
@@ -68,10 +68,10 @@ class ArchiveCommandTest {
   private final StringWriter progress = new StringWriter();
   private ExecutorService archiver = Executors.newSingleThreadExecutor();
 
-  /** Autopilot's list. If it is empty, n0 is the only voter and runs without autopilot. */
+  /// Autopilot's list. If it is empty, n0 is the only voter and runs without autopilot.
   private volatile List<Integer> listedHosts = List.of();
 
-  /** The archiver's writes to a {@link FillingDisk} wait while the test holds the permit. */
+  /// The archiver's writes to a [FillingDisk] wait while the test holds the permit.
   private final Semaphore diskPause = new Semaphore(1);
 
   private volatile boolean isDiskFull;
@@ -364,7 +364,7 @@ class ArchiveCommandTest {
     public void time(String name, long nanos) {}
   }
 
-  /** Writes half of the bytes, as a disk does that fills up. */
+  /// Writes half of the bytes, as a disk does that fills up.
   private final class FillingDisk extends ForwardingDisk {
     FillingDisk() {
       super(new FileDisk());
@@ -513,7 +513,7 @@ class ArchiveCommandTest {
         .toList();
   }
 
-  /** Writes an entry, and waits until the newest folder has it in the last of its ranges. */
+  /// Writes an entry, and waits until the newest folder has it in the last of its ranges.
   private void awaitArchived(GroupId group, int rangeCount) {
     long index = write(group, "word");
     await()

@@ -24,14 +24,14 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests {@code archive verify} on the folders of an idle group, which keep one day. */
+/// Tests `archive verify` on the folders of an idle group, which keep one day.
 class ArchiveVerifyTest {
   private final Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
 
   @TempDir Path archive;
   @TempDir Path scratch;
 
-  /** Runs an archiver for one record, and for a backup if one is due. Each run adds a segment. */
+  /// Runs an archiver for one record, and for a backup if one is due. Each run adds a segment.
   private void archiveOnce(int history, Instant date) throws IOException {
     Membership members = RestoreArchiveTest.members(history);
     long millis = date.toEpochMilli();

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Operates hosts under autopilot with the CLI, over TLS. */
+/// Operates hosts under autopilot with the CLI, over TLS.
 @Tag("slow")
 class AutopilotCommandsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

@@ -17,13 +17,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Generates open-loop write load from 16 clients. Each client increments its own counter. */
+/// Generates open-loop write load from 16 clients. Each client increments its own counter.
 final class BackgroundWriteLoad implements AutoCloseable {
   private final GrpcClientTransport transport;
   private final OpenLoopDriver driver;
   private final Map<String, RaftClient<String, Long>> clients = new TreeMap<>();
 
-  /** Log indexes of the acknowledged increments, by counter. */
+  /// Log indexes of the acknowledged increments, by counter.
   private final Map<String, List<Long>> indexes = new TreeMap<>();
 
   BackgroundWriteLoad(List<String> addresses, Tls tls, int perSecond) throws InterruptedException {
@@ -55,10 +55,8 @@ final class BackgroundWriteLoad implements AutoCloseable {
     client.queryAndWait("");
   }
 
-  /**
-   * Stops the load, asserts that every write was applied exactly once, and returns the number of
-   * writes.
-   */
+  /// Stops the load, asserts that every write was applied exactly once, and returns the number of
+  /// writes.
   long stopAndVerify() throws InterruptedException {
     driver.drain();
     assertThat(driver.failed.sum()).as("failed writes (last: %s)", driver.lastFailure()).isZero();
@@ -71,10 +69,8 @@ final class BackgroundWriteLoad implements AutoCloseable {
     return all.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /**
-   * Computes from the acknowledged writes which value each counter must have at the given log
-   * index. Call it after {@link #stopAndVerify}.
-   */
+  /// Computes from the acknowledged writes which value each counter must have at the given log
+  /// index. Call it after [#stopAndVerify].
   Map<String, Long> countsAt(long index) {
     Map<String, Long> counts = new TreeMap<>();
     indexes.forEach(

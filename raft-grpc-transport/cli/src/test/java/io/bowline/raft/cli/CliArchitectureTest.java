@@ -8,11 +8,11 @@ import com.tngtech.archunit.core.importer.ImportOption;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
-/** Checks the dependency rules of the operator's command-line tool. */
+/// Checks the dependency rules of the operator's command-line tool.
 class CliArchitectureTest {
   private static final String CLI = "io.bowline.raft.cli";
 
-  /** Each package may use only those listed before it. */
+  /// Each package may use only those listed before it.
   private static final String[] PACKAGE_ORDER = {
     CLI + ".view",
     CLI + ".output",

@@ -22,7 +22,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParseResult;
 
-/** Tests the help, and the forms in which options accept their values. */
+/// Tests the help, and the forms in which options accept their values.
 class CommandLineTest {
   private static CommandSpec parse(String... arguments) {
     ParseResult result = BowlineMain.commandLine().parseArgs(arguments);
@@ -86,7 +86,7 @@ class CommandLineTest {
                 .startsWith(parse(command.split(" +")).qualifiedName()));
   }
 
-  /** Gives each shell variable of the runbooks a value of the right type. */
+  /// Gives each shell variable of the runbooks a value of the right type.
   private static String expandVariables(String command) {
     return command
         .replace("$SELECT", "--group orders")

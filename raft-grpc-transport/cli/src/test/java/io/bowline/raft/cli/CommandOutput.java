@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 
-/** The exit code and captured output of a command. */
+/// The exit code and captured output of a command.
 record CommandOutput(int exit, String out, String err) {
   static CommandOutput of(String... args) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
@@ -31,7 +31,7 @@ record CommandOutput(int exit, String out, String err) {
     }
   }
 
-  /** Runs a command in a process that obeys file permissions. Both streams are in {@code out}. */
+  /// Runs a command in a process that obeys file permissions. Both streams are in `out`.
   static CommandOutput ofUnprivileged(String... args) throws IOException, InterruptedException {
     List<String> command = new ArrayList<>();
     if (System.getProperty("user.name").equals("root")) {
@@ -47,7 +47,7 @@ record CommandOutput(int exit, String out, String err) {
     return new CommandOutput(process.waitFor(), out, "");
   }
 
-  /** Runs a command whose last argument is a directory, in which it may write no file. */
+  /// Runs a command whose last argument is a directory, in which it may write no file.
   static CommandOutput ofReadOnly(String... args) throws IOException, InterruptedException {
     try (Stream<Path> files = Files.walk(Path.of(args[args.length - 1]))) {
       files.filter(Files::isRegularFile).forEach(file -> file.toFile().setReadOnly());
@@ -55,10 +55,8 @@ record CommandOutput(int exit, String out, String err) {
     return ofUnprivileged(args);
   }
 
-  /**
-   * Runs the three steps of {@code disaster} for a directory of n1 whose state is in memory, and
-   * returns the output of the plan. The report and the plan are written into {@code files}.
-   */
+  /// Runs the three steps of `disaster` for a directory of n1 whose state is in memory, and returns
+  /// the output of the plan. The report and the plan are written into `files`.
   static CommandOutput ofDisaster(Path directory, Path files, String planOptions)
       throws IOException {
     Path report =

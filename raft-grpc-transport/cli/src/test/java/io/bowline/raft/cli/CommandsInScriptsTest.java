@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests what a script meets and an operator rarely does: a busy node, a signal, a closed pipe. */
+/// Tests what a script meets and an operator rarely does: a busy node, a signal, a closed pipe.
 @Timeout(60)
 class CommandsInScriptsTest {
   private static final String BUSY = "another snapshot is being written";

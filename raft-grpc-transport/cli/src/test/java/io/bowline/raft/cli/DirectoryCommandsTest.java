@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the output and exit codes of {@code renew}, {@code restore} and {@code disaster}. */
+/// Tests the output and exit codes of `renew`, `restore` and `disaster`.
 class DirectoryCommandsTest {
   private static final NodeId N1 = NodeId.of("n1");
   private static final NodeId N2 = NodeId.of("n2");
@@ -47,7 +47,7 @@ class DirectoryCommandsTest {
   @TempDir Path temp;
   @TempDir Path files;
 
-  /** Opens a storage with entries 1 to 4, one per block, and commit index 2. */
+  /// Opens a storage with entries 1 to 4, one per block, and commit index 2.
   private RaftStorage openStorage() throws IOException {
     RaftStorage storage =
         new SegmentedStorage(new FileDisk(), temp, StorageOptions.defaults(), Runnable::run)
@@ -73,7 +73,7 @@ class DirectoryCommandsTest {
             .toArray(String[]::new));
   }
 
-  /** Reports the directory, and applies the plan with these options unless it is refused. */
+  /// Reports the directory, and applies the plan with these options unless it is refused.
   private CommandOutput recover(String options) throws IOException {
     return CommandOutput.ofDisaster(temp, files, "--lost n2 " + options);
   }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests how {@code disaster} treats the files and options that operators give it. */
+/// Tests how `disaster` treats the files and options that operators give it.
 class DisasterCommandTest {
   private static final Path REPORT =
       Path.of("../../raft-core/tools/src/test/resources/golden/disaster-report-1.txt");
@@ -31,7 +31,7 @@ class DisasterCommandTest {
         .isEqualTo(CommandOutput.of("disaster", "plan", REPORT.toString()).out());
   }
 
-  /** Windows PowerShell redirects to UTF-16. */
+  /// Windows PowerShell redirects to UTF-16.
   @Test
   void reportInUtf16IsRefusedWithTheFileAndTheEncodingToUse() throws IOException {
     Path saved = temp.resolve("n1.report");

@@ -35,10 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests {@code doctor}, {@code status} and the raise against three hosts that diverge and then
- * halt.
- */
+/// Tests `doctor`, `status` and the raise against three hosts that diverge and then halt.
 @Tag("slow")
 @Timeout(120)
 class DoctorDivergenceTest {
@@ -88,7 +85,7 @@ class DoctorDivergenceTest {
     }
   }
 
-  /** A release that holds the same bytes as its peers, but cannot decode them. */
+  /// A release that holds the same bytes as its peers, but cannot decode them.
   private static final class MismatchedState extends State implements DurableState {
     volatile boolean isNoticed = true;
 
@@ -169,7 +166,7 @@ class DoctorDivergenceTest {
     }
   }
 
-  /** Forms the group at application level 1, and reopens every member with support for level 2. */
+  /// Forms the group at application level 1, and reopens every member with support for level 2.
   private void startAndUpgrade() throws Exception {
     start();
     awaitOutput("findings: none", "doctor");
@@ -191,7 +188,7 @@ class DoctorDivergenceTest {
             .toArray(String[]::new));
   }
 
-  /** Retries, because an election makes a comparison inconclusive. */
+  /// Retries, because an election makes a comparison inconclusive.
   private void awaitOutput(String expected, String... words) {
     await()
         .atMost(PATIENCE)

@@ -16,9 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests that the {@code doctor} command reports a node whose certificate comes from the wrong CA.
- */
+/// Tests that the `doctor` command reports a node whose certificate comes from the wrong CA.
 @Tag("slow")
 class DoctorTlsTest {
   @TempDir Path directory;

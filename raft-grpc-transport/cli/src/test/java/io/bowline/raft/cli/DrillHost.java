@@ -42,7 +42,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** A host under autopilot with one group, whose faults a test can switch on and off. */
+/// A host under autopilot with one group, whose faults a test can switch on and off.
 final class DrillHost implements AutoCloseable {
   enum Defect {
     DISK_FULL,
@@ -61,7 +61,7 @@ final class DrillHost implements AutoCloseable {
   final Path data;
   final Set<Defect> defects = ConcurrentHashMap.newKeySet();
 
-  /** The hosts that get no messages from this one. */
+  /// The hosts that get no messages from this one.
   final Set<NodeId> cutOff = ConcurrentHashMap.newKeySet();
 
   volatile String list = "";
@@ -168,7 +168,7 @@ final class DrillHost implements AutoCloseable {
     public void restore(InputStream state) {}
   }
 
-  /** Keeps its records in memory, so it is empty after each start. */
+  /// Keeps its records in memory, so it is empty after each start.
   private final class FaultyDatabase extends FaultyService implements DurableState {
     private final Map<byte[], StateRecord> records = new TreeMap<>(Arrays::compare);
 
@@ -240,7 +240,7 @@ final class DrillHost implements AutoCloseable {
     }
   }
 
-  /** Keeps the node's own gauges, for as long as a scrape would see them. */
+  /// Keeps the node's own gauges, for as long as a scrape would see them.
   private final class GaugeSink implements RaftMetrics.Sink {
     @Override
     public void set(String name, long value) {

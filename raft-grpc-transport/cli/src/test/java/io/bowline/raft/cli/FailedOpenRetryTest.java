@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests autopilot's retries of a failed open against other calls, which needs real threads. */
+/// Tests autopilot's retries of a failed open against other calls, which needs real threads.
 @Tag("slow")
 class FailedOpenRetryTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -147,7 +147,7 @@ class FailedOpenRetryTest {
     await().atMost(TIMEOUT).until(() -> host.groups().containsKey(ORDERS));
   }
 
-  /** Lets a retry open a state machine whose close blocks, and then starts the direct open. */
+  /// Lets a retry open a state machine whose close blocks, and then starts the direct open.
   private Thread openBehindAStuckClose(Runnable direct) {
     class StuckOnClose implements StateMachine<String, Long>, AutoCloseable {
       @Override

@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** A state machine that counts words and supports injected faults. */
+/// A state machine that counts words and supports injected faults.
 final class FaultyWordCounter implements StateMachine<String, Long>, Snapshottable {
   private final Predicate<String> hasFault;
   private Map<String, Long> counts = new TreeMap<>();
@@ -61,7 +61,7 @@ final class FaultyWordCounter implements StateMachine<String, Long>, Snapshottab
             .collect(Collectors.toMap(pair -> pair[0], pair -> Long.valueOf(pair[1])));
   }
 
-  /** Returns a view of this state machine without snapshot support. */
+  /// Returns a view of this state machine without snapshot support.
   StateMachine<String, Long> withoutSnapshots() {
     return new StateMachine<>() {
       @Override

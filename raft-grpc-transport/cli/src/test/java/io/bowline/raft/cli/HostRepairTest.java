@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Repairs a host with real threads, files and gRPC connections. */
+/// Repairs a host with real threads, files and gRPC connections.
 @Tag("slow")
 class HostRepairTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that the commands accept the 19-digit indexes that follow the highest import. */
+/// Tests that the commands accept the 19-digit indexes that follow the highest import.
 @Timeout(120)
 class ImportedIndexTest {
   private static final long INDEX = 1L << 61;
@@ -63,7 +63,7 @@ class ImportedIndexTest {
     assertThat(recovered.exit()).as(recovered.out()).isZero();
   }
 
-  /** Returns the entry at which the node has halted, as {@code INDEX@TERM}. */
+  /// Returns the entry at which the node has halted, as `INDEX@TERM`.
   private static String importAndHalt(Path directory, Path backup) throws Exception {
     var grpc = GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build();
     try (RaftHost host = RaftHost.builder().cluster(CLUSTER).node(N1).transport(grpc).open();

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that a command's outcome is its last line, although a status call is still under way. */
+/// Tests that a command's outcome is its last line, although a status call is still under way.
 @Timeout(120)
 class LateProgressTest {
   @Test
@@ -55,7 +55,7 @@ class LateProgressTest {
     assertThat(lines).last().asString().startsWith("refused NOT_ARCHIVED");
   }
 
-  /** Runs an admin command, and returns both of its outputs after all its threads have ended. */
+  /// Runs an admin command, and returns both of its outputs after all its threads have ended.
   private static List<String> run(
       ServerCalls.ServerStreamingMethod<AdminRequest, AdminReply> node, String... command)
       throws IOException, InterruptedException {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the script {@code bin/bowline}. */
+/// Tests the script `bin/bowline`.
 @Tag("slow")
 @DisabledOnOs(OS.WINDOWS)
 class LauncherTest {

@@ -36,11 +36,8 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests clients and commands that reach three processes only through a round-robin TCP balancer.
- * The members are stored as {@code localhost}, which only they resolve to the address they listen
- * on.
- */
+/// Tests clients and commands that reach three processes only through a round-robin TCP balancer.
+/// The members are stored as `localhost`, which only they resolve to the address they listen on.
 @Tag("slow")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux, for a second loopback address")
 class LoadBalancerTest {
@@ -122,7 +119,7 @@ class LoadBalancerTest {
         .untilAsserted(() -> assertThat(run(balancer, command).out()).containsPattern(pattern));
   }
 
-  /** A member. Arguments: its directory, its zero-based number and all stored addresses. */
+  /// A member. Arguments: its directory, its zero-based number and all stored addresses.
   static final class Node {
     public static void main(String[] args) throws Exception {
       List<String> stored = List.of(args[2].split(","));
@@ -149,7 +146,7 @@ class LoadBalancerTest {
     }
   }
 
-  /** Passes each connection to the next port. It has no health checks. */
+  /// Passes each connection to the next port. It has no health checks.
   private static final class Balancer implements AutoCloseable {
     private final ServerSocket listening =
         new ServerSocket(0, 50, InetAddress.getLoopbackAddress());

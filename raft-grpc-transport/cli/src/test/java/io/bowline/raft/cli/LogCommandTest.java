@@ -40,10 +40,8 @@ class LogCommandTest {
   private static final Membership MEMBERS = Membership.of(Member.voter(N1, "host1:1"));
   private static final Completion DURABLE = failure -> assertThat(failure).isNull();
 
-  /**
-   * The encoded form of log entries 4 to 6, with valid checksums. Entry 5 has the unknown entry
-   * type 99.
-   */
+  /// The encoded form of log entries 4 to 6, with valid checksums. Entry 5 has the unknown entry
+  /// type 99.
   private static final String TYPE_99_IN_THE_MIDDLE =
       "0400000001000000030000000000000004000000000000000700000000000000310ac892431153de61626364"
           + "0400000063000000030000000000000005000000000000000700000000000000310ac89240db506061626364"
@@ -143,10 +141,8 @@ class LogCommandTest {
         .startsWith("{\"node\":\"n1\"");
   }
 
-  /**
-   * The dump must include the last write before a crash, although nothing later in the log confirms
-   * that this write was fsynced.
-   */
+  /// The dump must include the last write before a crash, although nothing later in the log
+  /// confirms that this write was fsynced.
   @Test
   void dumpAfterCrashShowsRecoveredLog() throws IOException {
     Path copy = temp.resolveSibling(temp.getFileName() + "-copy");

@@ -43,13 +43,13 @@ class LogGroupsCommandTest {
   private static final NodeId N1 = NodeId.of("n1");
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-  /** Even a sole voter steps down if a write stalls for two election timeouts. */
+  /// Even a sole voter steps down if a write stalls for two election timeouts.
   private static final RaftConfig CONFIG =
       RaftConfig.builder().electionTimeout(Duration.ofSeconds(10)).proposalTimeout(TIMEOUT).build();
 
   @TempDir Path temp;
 
-  /** Opens a host with two single-member groups, and commits one command in the first. */
+  /// Opens a host with two single-member groups, and commits one command in the first.
   private RaftHost openHost() throws RaftException {
     RaftHost host =
         RaftHost.builder()

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs {@code migrate} on data directories that a real cluster wrote in format version 1. */
+/// Runs `migrate` on data directories that a real cluster wrote in format version 1.
 class MigrateCommandTest {
   private static final Path ARCHIVE =
       Path.of("../../raft-core/src/test/resources/golden/releases/0dfb439.zip");

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that the commands name the real cause when a three-node group has a problem. */
+/// Tests that the commands name the real cause when a three-node group has a problem.
 @Tag("slow")
 class OperatorMessagesTest {
   @TempDir Path directory;

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs {@code can-stop}, {@code groups} and {@code doctor} against hosts with a placed group. */
+/// Runs `can-stop`, `groups` and `doctor` against hosts with a placed group.
 @Tag("slow")
 class PlacedGroupCommandsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

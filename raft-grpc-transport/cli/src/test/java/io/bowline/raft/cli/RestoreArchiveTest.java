@@ -60,10 +60,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests {@code restore} and {@code log dump} on an archive. It has a backup at entry 10, and the
- * entries 11 to 15 of term 3, of which entry N was applied N seconds after 09:00.
- */
+/// Tests `restore` and `log dump` on an archive. It has a backup at entry 10, and the entries 11 to
+/// 15 of term 3, of which entry N was applied N seconds after 09:00.
 class RestoreArchiveTest {
   private static final Instant START = Instant.parse("2027-01-05T09:00:00Z");
   private static final GroupSettings SETTINGS =
@@ -103,7 +101,7 @@ class RestoreArchiveTest {
     return new Archiver(new FileDisk(), archive, cluster, GroupId.of("orders"), daily);
   }
 
-  /** Adds a second folder of the group, which has only a backup, from 09:01. */
+  /// Adds a second folder of the group, which has only a backup, from 09:01.
   private void addHistory(String cluster, long term) throws IOException {
     try (Archiver archiver = newArchiver(cluster)) {
       AppliedEntries reply = new AppliedEntries(EntryBatch.EMPTY, millis(60), 10);

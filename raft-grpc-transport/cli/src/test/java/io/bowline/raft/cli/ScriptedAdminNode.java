@@ -18,9 +18,9 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** An admin service on the loopback address, whose replies the test chooses. */
+/// An admin service on the loopback address, whose replies the test chooses.
 final class ScriptedAdminNode implements AutoCloseable {
-  /** The status of a node that leads the group "g". */
+  /// The status of a node that leads the group "g".
   static final AdminReply STATUS =
       AdminReply.newBuilder()
           .setStatus(
@@ -43,7 +43,7 @@ final class ScriptedAdminNode implements AutoCloseable {
           .setFullMethodName(SERVICE + "/Ask")
           .build();
 
-  /** Answers a request at once, because the client of a backup keeps its side of the call open. */
+  /// Answers a request at once, because the client of a backup keeps its side of the call open.
   private record Call(
       ServerCalls.ServerStreamingMethod<AdminRequest, AdminReply> script,
       StreamObserver<AdminReply> replies)
@@ -77,13 +77,13 @@ final class ScriptedAdminNode implements AutoCloseable {
             .start();
   }
 
-  /** Sends the last reply of a call. */
+  /// Sends the last reply of a call.
   static void reply(StreamObserver<AdminReply> replies, AdminReply reply) {
     replies.onNext(reply);
     replies.onCompleted();
   }
 
-  /** Returns the command, followed by the options that send it to this node. */
+  /// Returns the command, followed by the options that send it to this node.
   String[] arguments(List<String> command) {
     return Stream.concat(
             command.stream(), Stream.of("--plaintext", "--nodes=127.0.0.1:" + server.getPort()))

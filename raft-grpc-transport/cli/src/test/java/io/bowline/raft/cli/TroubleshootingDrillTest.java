@@ -29,15 +29,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Causes the symptoms in the table of docs/operations/README.md. Each must show as a code of {@code
- * doctor} and in the metric that an alert reads, and both must clear after the remedy.
- */
+/// Causes the symptoms in the table of docs/operations/README.md. Each must show as a code of
+/// `doctor` and in the metric that an alert reads, and both must clear after the remedy.
 @Tag("long")
 class TroubleshootingDrillTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
-  /** The conditions of alerts.yml, for a group of three. */
+  /// The conditions of alerts.yml, for a group of three.
   private enum Alert {
     NO_LEADER("bowline.leading", 1),
     MEMBER_MISSING("bowline.serving", 3),
@@ -104,7 +102,7 @@ class TroubleshootingDrillTest {
     awaitClear();
   }
 
-  /** The alert for this symptom counts leaders, and alerts-test.yml covers it. */
+  /// The alert for this symptom counts leaders, and alerts-test.yml covers it.
   @Test
   void twoGroupsHaveTheSameName() throws Exception {
     bootstrap();
@@ -120,7 +118,7 @@ class TroubleshootingDrillTest {
     awaitClear();
   }
 
-  /** Only the stall behind the refusals shows: overload itself has no code and no alert. */
+  /// Only the stall behind the refusals shows: overload itself has no code and no alert.
   @Test
   void requestsAreRefusedUnderLoad() throws Exception {
     for (DrillHost host : hosts) {
@@ -189,7 +187,7 @@ class TroubleshootingDrillTest {
     awaitClear();
   }
 
-  /** Only the command reports this symptom, because a refused change leaves the group healthy. */
+  /// Only the command reports this symptom, because a refused change leaves the group healthy.
   @Test
   void membershipChangeFails() {
     bootstrap();
@@ -209,7 +207,7 @@ class TroubleshootingDrillTest {
     awaitClear();
   }
 
-  /** No alert covers this symptom, because all members serve. */
+  /// No alert covers this symptom, because all members serve.
   @Test
   void followerDoesNotReachTheOther() {
     DrillHost host = bootstrap();
@@ -307,7 +305,7 @@ class TroubleshootingDrillTest {
     awaitClear();
   }
 
-  /** Forms the group, and returns a follower. */
+  /// Forms the group, and returns a follower.
   private DrillHost bootstrap() {
     assertThat(run("admin bootstrap").exit()).isZero();
     awaitClear();

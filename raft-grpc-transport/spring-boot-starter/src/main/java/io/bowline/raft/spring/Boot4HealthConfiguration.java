@@ -8,7 +8,7 @@ import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 
-/** Registers the {@code bowline} health indicator on Spring Boot 4. */
+/// Registers the `bowline` health indicator on Spring Boot 4.
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass(HealthIndicator.class)
 @ConditionalOnProperty(name = "management.health.bowline.enabled", matchIfMissing = true)

@@ -43,14 +43,12 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
 
-/**
- * Opens a host, a node and a client for the application's service: a {@link StateMachineFactory}
- * bean with typed commands, such as a {@code RocksService}, or a {@link Replicated} bean. A host or
- * client bean that the application declares replaces the default.
- *
- * <p>Spring closes these beans after the web server's graceful shutdown, starting with the client.
- * In-flight requests therefore complete before a leader transfers its leadership.
- */
+/// Opens a host, a node and a client for the application's service: a [StateMachineFactory] bean
+/// with typed commands, such as a `RocksService`, or a [Replicated] bean. A host or client bean
+/// that the application declares replaces the default.
+///
+/// Spring closes these beans after the web server's graceful shutdown, starting with the client.
+/// In-flight requests therefore complete before a leader transfers its leadership.
 @AutoConfiguration
 @Conditional(BowlineAutoConfiguration.ServiceDeclared.class)
 @EnableConfigurationProperties(BowlineProperties.class)
@@ -74,13 +72,13 @@ public final class BowlineAutoConfiguration {
     static final class Typed {}
   }
 
-  /** A member must vote and replicate even if no bean or request ever asks for it. */
+  /// A member must vote and replicate even if no bean or request ever asks for it.
   @Bean
   static LazyInitializationExcludeFilter bowlineEagerNode() {
     return (name, _, _) -> name.equals("raftNode") || name.equals("bowlineKeepAlive");
   }
 
-  /** A post-processor precedes all other beans, one of which might create the missing parent. */
+  /// A post-processor precedes all other beans, one of which might create the missing parent.
   @Bean
   static BeanPostProcessor bowlineVolumeCheck(Environment environment) {
     String start = environment.getProperty("bowline.start", "").strip();
@@ -250,10 +248,8 @@ public final class BowlineAutoConfiguration {
     return transport.build();
   }
 
-  /**
-   * Creates the shared client. It finds the leader, and uses the local node for reads that any
-   * member can serve.
-   */
+  /// Creates the shared client. It finds the leader, and uses the local node for reads that any
+  /// member can serve.
   @Bean
   @ConditionalOnMissingBean
   <C, R> RaftClient<C, R> raftClient(

@@ -24,16 +24,14 @@ import org.springframework.context.annotation.Import;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 
-/**
- * Opens a client for typed commands if {@code bowline.client.addresses} is set. A member already
- * has a client, so this configuration then does nothing.
- */
+/// Opens a client for typed commands if `bowline.client.addresses` is set. A member already has a
+/// client, so this configuration then does nothing.
 @AutoConfiguration(after = BowlineAutoConfiguration.class)
 @Conditional(ClientAutoConfiguration.AddressesSet.class)
 @ConditionalOnMissingBean(RaftClient.class)
 @Import({Boot3HealthConfiguration.class, Boot4HealthConfiguration.class})
 final class ClientAutoConfiguration {
-  /** Unlike {@code ConditionalOnProperty}, also matches a YAML list. */
+  /// Unlike `ConditionalOnProperty`, also matches a YAML list.
   static final class AddressesSet extends SpringBootCondition {
     @Override
     public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata type) {

@@ -3,10 +3,8 @@ package io.bowline.raft.spring;
 import io.bowline.raft.client.RaftClient;
 import java.util.Map;
 
-/**
- * Reports the health of a client without a node. A replaced group does not affect liveness, because
- * an automatic restart would also accept an empty group that was bootstrapped by mistake.
- */
+/// Reports the health of a client without a node. A replaced group does not affect liveness,
+/// because an automatic restart would also accept an empty group that was bootstrapped by mistake.
 record ClientHealth(RaftClient<?, ?> client) implements HealthSource {
   @Override
   public boolean isServing() {

@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 
-/** The properties of an application that is only a client; see {@link BowlineProperties}. */
+/// The properties of an application that is only a client; see [BowlineProperties].
 record ClientProperties(
     @DefaultValue("") String cluster,
     @DefaultValue("main") String group,
@@ -14,7 +14,7 @@ record ClientProperties(
     @DefaultValue TlsFiles tls,
     @DefaultValue("false") boolean plaintext,
     @DefaultValue Routes client) {
-  /** The properties under {@code bowline.client}. */
+  /// The properties under `bowline.client`.
   record Routes(
       @DefaultValue List<String> addresses,
       @DefaultValue("false") boolean configuredAddressesOnly) {}

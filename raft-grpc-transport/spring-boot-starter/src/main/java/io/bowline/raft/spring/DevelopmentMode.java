@@ -19,20 +19,18 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 import org.springframework.util.FileSystemUtils;
 
-/**
- * Opens the temporary group of {@code bowline.start=dev}, and deletes its files afterwards. Spring
- * closes this bean after the node, which depends on it.
- *
- * <p>The mode is refused where it suggests a mistake: beside a real replica, whose data it would
- * hide, and in an application without a service, whose client would still call the real group.
- */
+/// Opens the temporary group of `bowline.start=dev`, and deletes its files afterwards. Spring
+/// closes this bean after the node, which depends on it.
+///
+/// The mode is refused where it suggests a mistake: beside a real replica, whose data it would
+/// hide, and in an application without a service, whose client would still call the real group.
 final class DevelopmentMode implements AutoCloseable {
   private @Nullable Path directory;
 
   @AutoConfiguration(after = BowlineAutoConfiguration.class)
   @ConditionalOnMissingBean(DevelopmentMode.class)
   static final class WithoutService {
-    /** A post-processor precedes all other beans, one of which might call the group. */
+    /// A post-processor precedes all other beans, one of which might call the group.
     @Bean
     static BeanPostProcessor bowlineServiceCheck(Environment environment) {
       if (environment.getProperty("bowline.start", "").strip().equalsIgnoreCase("dev")) {
@@ -55,7 +53,7 @@ final class DevelopmentMode implements AutoCloseable {
     }
   }
 
-  /** A service with a database has its log in a folder, and any other directly in the directory. */
+  /// A service with a database has its log in a folder, and any other directly in the directory.
   private static boolean holdsReplica(Path configured) {
     return Stream.of("raft/identity", "identity").map(configured::resolve).anyMatch(Files::exists);
   }
@@ -74,7 +72,7 @@ final class DevelopmentMode implements AutoCloseable {
         .bootstrap(Membership.of(Member.voter(host.node(), host.address())));
   }
 
-  /** Returns null unless the temporary group has been opened. */
+  /// Returns null unless the temporary group has been opened.
   @Nullable Path directory() {
     return directory;
   }

@@ -9,9 +9,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Caches the node's health from listener events, so that health probes never block. Thread-safe.
- */
+/// Caches the node's health from listener events, so that health probes never block. Thread-safe.
 final class GroupHealth implements HealthSource {
   private record Leader(String id, long term) {}
 
@@ -44,7 +42,7 @@ final class GroupHealth implements HealthSource {
     return details;
   }
 
-  /** Returns a listener that updates this cache and then forwards each event to {@code others}. */
+  /// Returns a listener that updates this cache and then forwards each event to `others`.
   RaftListener listenerForwardingTo(ListenerBeans others) {
     return new ForwardingListener(others);
   }

@@ -2,7 +2,7 @@ package io.bowline.raft.spring;
 
 import java.util.Map;
 
-/** Supplies the {@code bowline} health indicator's state. Thread-safe, and never blocks. */
+/// Supplies the `bowline` health indicator's state. Thread-safe, and never blocks.
 interface HealthSource {
   boolean isServing();
 

@@ -12,10 +12,8 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.core.convert.ConversionFailedException;
 import org.springframework.core.convert.ConverterNotFoundException;
 
-/**
- * Accepts two inputs that Spring cannot bind to {@link BowlineProperties}: a duration in a format
- * of the other Bowline settings, such as {@code 1.5s}, and the CLI's variable {@code BOWLINE_TLS}.
- */
+/// Accepts two inputs that Spring cannot bind to [BowlineProperties]: a duration in a format of the
+/// other Bowline settings, such as `1.5s`, and the CLI's variable `BOWLINE_TLS`.
 final class LenientBindHandler extends AbstractBindHandler {
   LenientBindHandler(BindHandler parent) {
     super(parent);

@@ -13,17 +13,15 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.annotation.AnnotationAwareOrderComparator;
 
-/**
- * Delivers a node's events to the application's {@link RaftListener} beans. Each bean receives them
- * one at a time and in order.
- *
- * <p>Early listeners are created before the node and receive events at once, because another bean
- * may wait for an event while it initializes. Late listeners depend on the node or the client, and
- * with {@code bowline.defer-events} all listeners are late. They are looked up after all singletons
- * exist, and their events wait until then. Thread-safe.
- */
+/// Delivers a node's events to the application's [RaftListener] beans. Each bean receives them one
+/// at a time and in order.
+///
+/// Early listeners are created before the node and receive events at once, because another bean may
+/// wait for an event while it initializes. Late listeners depend on the node or the client, and
+/// with `bowline.defer-events` all listeners are late. They are looked up after all singletons
+/// exist, and their events wait until then. Thread-safe.
 final class ListenerBeans implements SmartInitializingSingleton {
-  /** The newest events describe the node best, so the oldest are dropped beyond this number. */
+  /// The newest events describe the node best, so the oldest are dropped beyond this number.
   private static final int MAX_WAITING_EVENTS = 4096;
 
   private final ConfigurableListableBeanFactory factory;
@@ -31,14 +29,14 @@ final class ListenerBeans implements SmartInitializingSingleton {
 
   private volatile List<RaftListener> early = List.of();
 
-  /** All listeners. Null until the late ones have received the events that waited for them. */
+  /// All listeners. Null until the late ones have received the events that waited for them.
   private @Nullable List<RaftListener> listeners;
 
   ListenerBeans(ConfigurableListableBeanFactory factory) {
     this.factory = factory;
   }
 
-  /** Creates the listeners that do not depend on the node. Called while the node is created. */
+  /// Creates the listeners that do not depend on the node. Called while the node is created.
   void createEarlyListeners() {
     SingletonRetainer.during(factory, this::findEarlyListeners);
   }
@@ -104,7 +102,7 @@ final class ListenerBeans implements SmartInitializingSingleton {
     }
   }
 
-  /** Delivers or queues an event. The node calls this for one event at a time. */
+  /// Delivers or queues an event. The node calls this for one event at a time.
   void publish(Consumer<RaftListener> event) {
     List<RaftListener> beans;
     synchronized (waiting) {

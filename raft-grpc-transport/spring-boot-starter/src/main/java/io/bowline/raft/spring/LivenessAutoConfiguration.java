@@ -18,11 +18,9 @@ import org.springframework.boot.availability.LivenessState;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.Ordered;
 
-/**
- * Makes Spring's liveness state {@code BROKEN} while a host needs a restart or a client bean has
- * failed. The probe asks the beans, because a thread that has run out of memory may be unable to
- * publish an event.
- */
+/// Makes Spring's liveness state `BROKEN` while a host needs a restart or a client bean has failed.
+/// The probe asks the beans, because a thread that has run out of memory may be unable to publish
+/// an event.
 @AutoConfiguration(before = ApplicationAvailabilityAutoConfiguration.class)
 @AutoConfigureOrder(Ordered.LOWEST_PRECEDENCE) // Another starter may replace Spring's bean too.
 class LivenessAutoConfiguration {
@@ -51,7 +49,7 @@ class LivenessAutoConfiguration {
         .findFirst();
   }
 
-  /** A probe must not create a lazy bean, or wait for one that is being created. */
+  /// A probe must not create a lazy bean, or wait for one that is being created.
   private static <T> Stream<T> existing(ConfigurableListableBeanFactory beans, Class<T> type) {
     return Stream.of(beans.getBeanNamesForType(type, false, false))
         .filter(beans::containsSingleton)

@@ -15,10 +15,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.core.env.Environment;
 
-/**
- * Publishes the node's metrics to the application's registry, or to Micrometer's global registry if
- * there is none.
- */
+/// Publishes the node's metrics to the application's registry, or to Micrometer's global registry
+/// if there is none.
 @Configuration(proxyBeanMethods = false)
 @ConditionalOnClass(MeterRegistry.class)
 class MetricsConfiguration {

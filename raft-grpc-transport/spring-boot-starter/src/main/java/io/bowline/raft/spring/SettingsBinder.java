@@ -17,10 +17,8 @@ import org.springframework.boot.context.properties.source.IterableConfigurationP
 import org.springframework.core.env.Environment;
 import org.springframework.core.env.SystemEnvironmentPropertySource;
 
-/**
- * Reads {@link RaftSettings} from Spring's environment. Spring resolves precedence, placeholders
- * and relaxed names; {@code RaftSettings} parses the values and refuses unknown keys.
- */
+/// Reads [RaftSettings] from Spring's environment. Spring resolves precedence, placeholders and
+/// relaxed names; `RaftSettings` parses the values and refuses unknown keys.
 final class SettingsBinder {
   static final String UNIT_NEUTRAL_NAMES = "bowline.metrics.unit-neutral-names";
   static final String ADVERTISE = "bowline.advertise";
@@ -54,7 +52,7 @@ final class SettingsBinder {
     return RaftSettings.from(values, starterKeys());
   }
 
-  /** Reads the one setting that a client shares with the nodes, and refuses unknown keys. */
+  /// Reads the one setting that a client shares with the nodes, and refuses unknown keys.
   static int maxCommandBytes(Environment environment) {
     Properties values = read(environment);
     RaftSettings.keys().stream()
@@ -73,7 +71,7 @@ final class SettingsBinder {
     return values;
   }
 
-  /** Lists the keys that the starter reads itself. */
+  /// Lists the keys that the starter reads itself.
   static List<String> starterKeys() {
     return Stream.of(
             keysOf("bowline", BowlineProperties.class),
@@ -109,10 +107,8 @@ final class SettingsBinder {
     return unknown;
   }
 
-  /**
-   * Returns whether a listed name supplies the key. Spring lists the variable BOWLINE_PRE_VOTE as
-   * bowline.pre.vote and binds it to bowline.pre-vote, but ignores that spelling in a file.
-   */
+  /// Returns whether a listed name supplies the key. Spring lists the variable BOWLINE_PRE_VOTE as
+  /// bowline.pre.vote and binds it to bowline.pre-vote, but ignores that spelling in a file.
   private static boolean bindsTo(
       ConfigurationPropertyName name, String key, ConfigurationPropertySource source) {
     int last = name.getNumberOfElements() - 1;
@@ -123,9 +119,7 @@ final class SettingsBinder {
             && source.getConfigurationProperty(canonical) != null);
   }
 
-  /**
-   * {@code RaftSettings} only warns of an unknown key that is spelled as an environment variable.
-   */
+  /// `RaftSettings` only warns of an unknown key that is spelled as an environment variable.
   private static String spellingIn(
       ConfigurationPropertySource source, ConfigurationPropertyName name) {
     return source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource

@@ -10,18 +10,16 @@ import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.InstantiationAwareBeanPostProcessor;
 import org.springframework.beans.factory.support.AbstractBeanDefinition;
 
-/**
- * Keeps singletons from being constructed twice when an attempt to create them fails.
- *
- * <p>A bean that gets the client through a field is constructed before Spring finds that the node
- * is not ready, and its definition need not reveal that field. Spring would discard the instance,
- * with any port or thread that it has opened. This class makes the definition supply the same
- * instance, until Spring has initialized it. Thread-safe.
- */
+/// Keeps singletons from being constructed twice when an attempt to create them fails.
+///
+/// A bean that gets the client through a field is constructed before Spring finds that the node is
+/// not ready, and its definition need not reveal that field. Spring would discard the instance,
+/// with any port or thread that it has opened. This class makes the definition supply the same
+/// instance, until Spring has initialized it. Thread-safe.
 final class SingletonRetainer implements InstantiationAwareBeanPostProcessor {
   private final ConfigurableListableBeanFactory factory;
 
-  /** For each retained bean, the steps that restore its definitions. */
+  /// For each retained bean, the steps that restore its definitions.
   private final Map<String, List<Runnable>> retained = new ConcurrentHashMap<>();
 
   private volatile boolean isAttempting = true;
@@ -30,7 +28,7 @@ final class SingletonRetainer implements InstantiationAwareBeanPostProcessor {
     this.factory = factory;
   }
 
-  /** Runs an attempt to create beans, and retains those that it constructs but cannot finish. */
+  /// Runs an attempt to create beans, and retains those that it constructs but cannot finish.
   static void during(ConfigurableListableBeanFactory factory, Runnable attempt) {
     SingletonRetainer retainer = new SingletonRetainer(factory);
     factory.addBeanPostProcessor(retainer);

@@ -17,15 +17,13 @@ import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.core.NestedExceptionUtils;
 import org.springframework.core.annotation.Order;
 
-/**
- * Replaces the stack trace of a refused start with its message and the properties to check. An
- * exception from the application's own code keeps its stack trace.
- */
+/// Replaces the stack trace of a refused start with its message and the properties to check. An
+/// exception from the application's own code keeps its stack trace.
 @Order(0) // Spring's own analyzer would report invalid properties as a failure to bind.
 final class StartupFailureAnalyzer extends AbstractFailureAnalyzer<Throwable> {
   private static final Pattern FIELD = Pattern.compile("(?<![\\w.-])(\\w+)=");
 
-  /** The properties that each of the starter's bean methods reads. */
+  /// The properties that each of the starter's bean methods reads.
   private static final Map<String, String> PROPERTIES =
       Map.of(
           "bowlineVolumeCheck", "bowline.directory",
@@ -87,7 +85,7 @@ final class StartupFailureAnalyzer extends AbstractFailureAnalyzer<Throwable> {
     };
   }
 
-  /** Translates the builders' field names, as in {@code maxWaitingReads=0}, to properties. */
+  /// Translates the builders' field names, as in `maxWaitingReads=0`, to properties.
   private static String propertiesFor(String problems) {
     List<String> suffixes =
         FIELD

@@ -20,7 +20,7 @@ import org.springframework.boot.ssl.pem.PemSslStoreBundle;
 import org.springframework.boot.ssl.pem.PemSslStoreDetails;
 import org.springframework.util.ResourceUtils;
 
-/** Builds the {@link Tls} configuration from an SSL bundle, files or class path resources. */
+/// Builds the [Tls] configuration from an SSL bundle, files or class path resources.
 final class TlsLoader {
   private record Managers(X509KeyManager key, X509TrustManager trust) {}
 
@@ -60,7 +60,7 @@ final class TlsLoader {
         : Path.of(location);
   }
 
-  /** A resource inside a jar has no path, so Spring reads the PEM data, once. */
+  /// A resource inside a jar has no path, so Spring reads the PEM data, once.
   private static void useResources(Tls.Builder tls, TlsFiles files) {
     PemSslStoreDetails own =
         PemSslStoreDetails.forCertificates(files.certificate())

@@ -15,26 +15,23 @@ import org.springframework.context.support.DefaultLifecycleProcessor;
 import org.springframework.core.SpringProperties;
 import org.springframework.util.FileSystemUtils;
 
-/**
- * Supports the training run for class data sharing or the AOT cache, in which Spring creates all
- * beans and then halts the JVM. Such a run must not touch the real data, port or peers.
- *
- * <p>Opening the group later, in a {@code Lifecycle}, would achieve that too, but other beans could
- * then not use the node while they initialize.
- */
+/// Supports the training run for class data sharing or the AOT cache, in which Spring creates all
+/// beans and then halts the JVM. Such a run must not touch the real data, port or peers.
+///
+/// Opening the group later, in a `Lifecycle`, would achieve that too, but other beans could then
+/// not use the node while they initialize.
 final class TrainingRun {
   private TrainingRun() {}
 
-  /** This is not a bean condition, because Spring AOT fixes conditions at build time. */
+  /// This is not a bean condition, because Spring AOT fixes conditions at build time.
   static boolean isActive() {
     return DefaultLifecycleProcessor.ON_REFRESH_VALUE.equalsIgnoreCase(
         SpringProperties.getProperty(DefaultLifecycleProcessor.EXIT_PROPERTY_NAME));
   }
 
-  /**
-   * Returns a node that refuses every request. Opening it loads the classes that a real start
-   * needs. It is closed and deleted immediately, because the JVM halts without destroying any bean.
-   */
+  /// Returns a node that refuses every request. Opening it loads the classes that a real start
+  /// needs. It is closed and deleted immediately, because the JVM halts without destroying any
+  /// bean.
   static <C, R> RaftNode<C, R> closedNode(
       RaftHost host, GroupId group, Codec<C> commands, Codec<R> replies)
       throws RaftException, IOException {
@@ -54,7 +51,7 @@ final class TrainingRun {
     }
   }
 
-  /** Replaces the application's state machine, which may have durable state of its own. */
+  /// Replaces the application's state machine, which may have durable state of its own.
   private static final class UnusedStateMachine<C, R> implements StateMachine<C, R> {
     @Override
     public void apply(CommittedBatch<C, R> batch) {

@@ -24,7 +24,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.support.GenericApplicationContext;
 
 class DevelopmentModeTest {
-  /** Stands in for the real group. It answers nothing, and no node can listen on its port. */
+  /// Stands in for the real group. It answers nothing, and no node can listen on its port.
   @AutoClose
   private final ServerSocket realGroup =
       new ServerSocket(0, 50, InetAddress.ofLiteral("127.0.0.1"));

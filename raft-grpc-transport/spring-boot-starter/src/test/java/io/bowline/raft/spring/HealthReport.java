@@ -4,7 +4,7 @@ import java.util.Map;
 import org.springframework.context.ApplicationContext;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
 
-/** The state of the {@code bowline} health indicator, whose types differ in Spring Boot 3 and 4. */
+/// The state of the `bowline` health indicator, whose types differ in Spring Boot 3 and 4.
 record HealthReport(String status, Map<?, ?> details) {
   static final String BEAN = "bowlineHealthIndicator";
 

@@ -5,7 +5,7 @@ import org.springframework.boot.autoconfigure.availability.ApplicationAvailabili
 import org.springframework.boot.availability.ApplicationAvailabilityBean;
 import org.springframework.context.annotation.Bean;
 
-/** Stands for a company's own starter. Its name must sort after the liveness configuration's. */
+/// Stands for a company's own starter. Its name must sort after the liveness configuration's.
 @AutoConfiguration(before = ApplicationAvailabilityAutoConfiguration.class)
 class PlatformAutoConfiguration {
   static final class Availability extends ApplicationAvailabilityBean {}

@@ -33,7 +33,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.util.ClassUtils;
 
-/** Runs a node and its client over TLS, with certificates that keytool issues for a SPIFFE name. */
+/// Runs a node and its client over TLS, with certificates that keytool issues for a SPIFFE name.
 @Tag("slow")
 class StarterTlsTest {
   private static final String PASSWORD = "changeit";
@@ -49,7 +49,7 @@ class StarterTlsTest {
     generate("renewed", "-signer ca -ext san=uri:spiffe://example.org/n1 -validity 80");
   }
 
-  /** Adds a key to all.p12, and exports it as ALIAS.crt and ALIAS.key. */
+  /// Adds a key to all.p12, and exports it as ALIAS.crt and ALIAS.key.
   private static void generate(String alias, String options) throws Exception {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());

@@ -18,7 +18,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.diagnostics.FailureAnalyzer;
 import org.springframework.core.io.support.SpringFactoriesLoader;
 
-/** Checks what Spring prints, in place of a stack trace, when the starter refuses to start. */
+/// Checks what Spring prints, in place of a stack trace, when the starter refuses to start.
 class StartupFailureTest {
   @TempDir Path directory = Path.of("");
 
@@ -35,7 +35,7 @@ class StartupFailureTest {
         .properties(properties);
   }
 
-  /** Returns the first analysis of the registered analyzers, as Spring does, or an empty string. */
+  /// Returns the first analysis of the registered analyzers, as Spring does, or an empty string.
   static String analysisOf(SpringApplicationBuilder application) {
     Throwable failure = catchThrowable(() -> application.run().close());
     assertThat(failure).isNotNull();

@@ -13,7 +13,7 @@ import io.bowline.raft.benchmarks.throughput.WatcherBenchmark;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** Starts a benchmark. Most run one process for each node, over loopback and real disks. */
+/// Starts a benchmark. Most run one process for each node, over loopback and real disks.
 @Command(
     name = "bench",
     mixinStandardHelpOptions = true,

@@ -1,7 +1,5 @@
-/**
- * End-to-end benchmarks of server processes over loopback and real disks. The servers use only the
- * public API. Start with {@code BenchMain}.
- */
+/// End-to-end benchmarks of server processes over loopback and real disks. The servers use only the
+/// public API. Start with `BenchMain`.
 @NullMarked
 package io.bowline.raft.benchmarks;
 

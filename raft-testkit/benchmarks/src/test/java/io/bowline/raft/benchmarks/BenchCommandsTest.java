@@ -19,14 +19,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import picocli.CommandLine;
 
-/**
- * Runs each benchmark command briefly, and checks that it reaches the end of its report. The runs
- * are too short to meet performance targets, so a missed target does not fail the test.
- */
+/// Runs each benchmark command briefly, and checks that it reaches the end of its report. The runs
+/// are too short to meet performance targets, so a missed target does not fail the test.
 class BenchCommandsTest {
   private static final long TIMEOUT_MINUTES = 8;
 
-  /** A short run of one command, and a pattern for one of the last lines that it prints. */
+  /// A short run of one command, and a pattern for one of the last lines that it prints.
   enum ShortRun {
     RESTART("restart --mib=8 --rounds=1 --keep-page-cache", "CRC32C: [\\d,]+ MiB/s"),
     DATABASE("database --small=2 --large=8 --rate=200 --seconds=1", "scans, large: \\d"),
@@ -94,7 +92,7 @@ class BenchCommandsTest {
     assertThat(directory.toFile().listFiles()).containsExactly(notes.toFile());
   }
 
-  /** Uses a child process, because some benchmarks count their threads or pin them to a CPU. */
+  /// Uses a child process, because some benchmarks count their threads or pin them to a CPU.
   @Tag("long")
   @ParameterizedTest
   @EnumSource

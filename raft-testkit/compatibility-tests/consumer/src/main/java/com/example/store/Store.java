@@ -13,9 +13,7 @@ import java.io.InputStream;
 import java.util.Map;
 import java.util.TreeMap;
 
-/**
- * A key-value store. The command {@code key=value} returns the previous value. A query is a key.
- */
+/// A key-value store. The command `key=value` returns the previous value. A query is a key.
 final class Store implements StateMachine<String, String>, Snapshottable {
   private final Map<String, String> values = new TreeMap<>();
 
@@ -54,7 +52,7 @@ final class Store implements StateMachine<String, String>, Snapshottable {
     }
   }
 
-  /** Unlike {@code writeUTF}, this has no limit of 64 KiB. */
+  /// Unlike `writeUTF`, this has no limit of 64 KiB.
   private static void write(DataOutputStream out, String text) throws IOException {
     byte[] bytes = text.getBytes(UTF_8);
     out.writeInt(bytes.length);
@@ -65,7 +63,7 @@ final class Store implements StateMachine<String, String>, Snapshottable {
     return new String(in.readNBytes(in.readInt()), UTF_8);
   }
 
-  /** Lets the simulator compare replicas, and check snapshots. */
+  /// Lets the simulator compare replicas, and check snapshots.
   long stateHash() {
     return values.hashCode();
   }

@@ -23,10 +23,7 @@ import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.stream.IntStream;
 
-/**
- * Runs one member: {@code first|again NUMBER HTTP_PORT ADDRESS...}. {@code PUT /KEY} writes, {@code
- * GET /KEY} reads.
- */
+/// Runs one member: `first|again NUMBER HTTP_PORT ADDRESS...`. `PUT /KEY` writes, `GET /KEY` reads.
 final class StoreService {
   private static final GroupId GROUP = GroupId.of("store");
 

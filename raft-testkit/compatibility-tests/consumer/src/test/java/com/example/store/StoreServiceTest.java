@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests three nodes with the gRPC, metrics and tracing versions that the build selects. */
+/// Tests three nodes with the gRPC, metrics and tracing versions that the build selects.
 class StoreServiceTest {
   @RegisterExtension
   static final OpenTelemetryExtension TELEMETRY = OpenTelemetryExtension.create();

@@ -5,7 +5,7 @@ import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
 
-/** Tests the store in the simulator, with injected faults. */
+/// Tests the store in the simulator, with injected faults.
 class StoreSimTest {
   @SimTest(seeds = 2, nodes = 3, clients = 2)
   void writeReturnsPreviousValue(SimCluster cluster) {

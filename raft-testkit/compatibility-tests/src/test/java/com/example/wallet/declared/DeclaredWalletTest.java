@@ -24,7 +24,7 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Checks what docs/guide/releases.md says about its recipes, old clients and rollbacks. */
+/// Checks what docs/guide/releases.md says about its recipes, old clients and rollbacks.
 @Tag("slow")
 class DeclaredWalletTest {
   private static final Service<Command, Reply> VERSION_1 = node -> node.group(WalletV1.SERVICE);

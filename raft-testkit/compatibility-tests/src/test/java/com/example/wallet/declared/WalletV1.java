@@ -11,7 +11,7 @@ import io.bowline.raft.rocksdb.RocksTransaction;
 import io.bowline.raft.rocksdb.Table;
 import java.util.Objects;
 
-/** The first version of the wallet in docs/guide/releases.md. */
+/// The first version of the wallet in docs/guide/releases.md.
 final class WalletV1 {
   record Open(String id, String owner, long cents) {
     Open {
@@ -55,7 +55,7 @@ final class WalletV1 {
     return in.cents();
   }
 
-  /** Has the bug that version 2 fixes: a payment from an account to itself creates money. */
+  /// Has the bug that version 2 fixes: a payment from an account to itself creates money.
   private static Receipt pay(Pay in, RocksTransaction tx) {
     Account from = account(in.from(), tx);
     Account to = account(in.to(), tx);

@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** The second version of the wallet, which makes each change of docs/guide/releases.md. */
+/// The second version of the wallet, which makes each change of docs/guide/releases.md.
 final class WalletV2 {
   record Open(String id, String owner, long cents) {
     Open {
@@ -63,7 +63,7 @@ final class WalletV2 {
   static final Table<String, String> FILLED = Table.of("filled", KeyCodec.utf8(), Codec.utf8());
   static final TimerTable<String> FILL = TimerTable.of("fill", KeyCodec.utf8());
 
-  /** The handlers without a level guard, which version 3 keeps. */
+  /// The handlers without a level guard, which version 3 keeps.
   static final RocksService UNGUARDED =
       RocksService.withoutSafeguards()
           .tables(ACCOUNTS, BY_OWNER, FILLED)

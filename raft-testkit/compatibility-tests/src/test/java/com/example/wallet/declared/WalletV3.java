@@ -15,7 +15,7 @@ import io.bowline.raft.model.Rejection;
 import io.bowline.raft.rocksdb.RocksService;
 import io.bowline.raft.rocksdb.RocksTransaction;
 
-/** The third version of the wallet: version 2 without its level guards. */
+/// The third version of the wallet: version 2 without its level guards.
 final class WalletV3 {
   static final RocksService SERVICE =
       WalletV2.UNGUARDED

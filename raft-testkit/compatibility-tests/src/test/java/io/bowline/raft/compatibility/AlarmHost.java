@@ -29,10 +29,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
-/**
- * A host whose wall clock is shifted, with a service whose second version adds dates. The first
- * version also runs on the last release.
- */
+/// A host whose wall clock is shifted, with a service whose second version adds dates. The first
+/// version also runs on the last release.
 final class AlarmHost implements AutoCloseable {
   private static final Table<Long, String> EVENTS =
       Table.of("events", KeyCodec.int64(), Codec.utf8());
@@ -48,7 +46,7 @@ final class AlarmHost implements AutoCloseable {
           .scan(
               LIST, (view, _) -> view.scan(EVENTS).map(row -> row.getValue()).toList().toString());
 
-  /** A class of its own, which the last release never loads. */
+  /// A class of its own, which the last release never loads.
   private static final class SecondVersion {
     static final DateTable<String> DUE = DateTable.of("due", KeyCodec.utf8());
     static final RocksService SERVICE =
@@ -107,7 +105,7 @@ final class AlarmHost implements AutoCloseable {
     return event;
   }
 
-  /** Arguments: {@code DIRECTORY MEMBERS ID USES_DATES CLOCK_ERROR}. */
+  /// Arguments: `DIRECTORY MEMBERS ID USES_DATES CLOCK_ERROR`.
   public static void main(String[] args) throws Exception {
     try (var host =
         new AlarmHost(

@@ -24,9 +24,9 @@ import java.time.ZonedDateTime;
 import java.util.Map;
 import java.util.Optional;
 
-/** A command that stores {@code java.time} values as keys and JSON. */
+/// A command that stores `java.time` values as keys and JSON.
 final class Appointments {
-  /** Has a field of each {@code java.time} type that {@link JacksonCodec#stable} supports. */
+  /// Has a field of each `java.time` type that [JacksonCodec#stable] supports.
   record Appointment(
       Instant start,
       Duration length,
@@ -48,10 +48,10 @@ final class Appointments {
   private static final Table<Instant, Appointment> APPOINTMENTS =
       Table.of("appointments", KeyCodec.instant(), JSON);
 
-  /** Returns the number of stored appointments. */
+  /// Returns the number of stored appointments.
   static final CommandType<Appointment, Long> BOOK = CommandType.of("book", JSON, Codec.int64());
 
-  /** Returns the appointment that starts at the given time. */
+  /// Returns the appointment that starts at the given time.
   static final QueryType<Instant, Optional<Appointment>> FIND =
       QueryType.of("find", JacksonCodec.stable(Instant.class), Codec.optional(JSON));
 

@@ -9,16 +9,16 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.condition.OS;
 
-/** Runs git, Maven and JDK tools for a test, and writes the latest output to a log file. */
+/// Runs git, Maven and JDK tools for a test, and writes the latest output to a log file.
 record BuildCommands(Path log) {
-  /** Returns the executable of the Maven installation that runs the tests. */
+  /// Returns the executable of the Maven installation that runs the tests.
   static String maven() {
     String maven = OS.WINDOWS.isCurrentOs() ? "mvn.cmd" : "mvn";
     String home = System.getProperty("maven.home");
     return home == null ? maven : Path.of(home, "bin", maven).toString();
   }
 
-  /** Returns whether git is installed and this project's history contains the commit. */
+  /// Returns whether git is installed and this project's history contains the commit.
   boolean hasCommit(String commit) throws InterruptedException {
     try {
       return run(ReleasedBuild.PROJECT_ROOT, List.of("git", "cat-file", "-e", commit)) == 0;

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Takes three processes from the last release to a service that charges through faults. */
+/// Takes three processes from the last release to a service that charges through faults.
 @Tag("long")
 class CallsUpgradeTest {
   private static final int INVOICES_PER_STEP = 20;
@@ -46,13 +46,13 @@ class CallsUpgradeTest {
   private MixedProcesses processes;
   private HttpServer gateway;
 
-  /** The gateway charges once for each key. */
+  /// The gateway charges once for each key.
   private final Map<String, Set<String>> keysByInvoice = new ConcurrentHashMap<>();
 
   private final AtomicInteger requests = new AtomicInteger();
   private volatile boolean isDown;
 
-  /** The gateway charges at once, but answers only after this has completed. */
+  /// The gateway charges at once, but answers only after this has completed.
   private volatile CompletableFuture<Boolean> answers = CompletableFuture.completedFuture(true);
 
   private int invoices;

@@ -7,10 +7,8 @@ import java.io.PrintStream;
 import java.lang.reflect.Method;
 import picocli.CommandLine;
 
-/**
- * Runs each request as a command of either version's CLI, and answers with the exit code and the
- * output. It reuses one JVM, because a new one can miss the status timeout on a busy machine.
- */
+/// Runs each request as a command of either version's CLI, and answers with the exit code and the
+/// output. It reuses one JVM, because a new one can miss the status timeout on a busy machine.
 final class CliProcess {
   private CliProcess() {}
 

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
-/** Runs the CLI of one build in a working directory. Spaces separate a command's arguments. */
+/// Runs the CLI of one build in a working directory. Spaces separate a command's arguments.
 record CliRunner(String classPath, Path directory) {
   private record Result(int exitCode, String output) {}
 
@@ -20,7 +20,7 @@ record CliRunner(String classPath, Path directory) {
     return new CliRunner(System.getProperty("java.class.path"), directory);
   }
 
-  /** Starts a command that the caller must end. */
+  /// Starts a command that the caller must end.
   Process start(String command, Path log) throws IOException {
     List<String> line = new ArrayList<>(MixedProcesses.java(classPath));
     line.add("io.bowline.raft.cli.BowlineMain");
@@ -49,12 +49,12 @@ record CliRunner(String classPath, Path directory) {
     assertThat(result.exitCode()).as("%s printed: %s", command, result.output()).isZero();
   }
 
-  /** Repeats a command until it exits with 0, and returns that run's output. */
+  /// Repeats a command until it exits with 0, and returns that run's output.
   String repeatUntilSuccess(String command) {
     return repeatUntil(command, result -> result.exitCode() == 0);
   }
 
-  /** Transfers the leadership to a node, unless that node has won the election itself. */
+  /// Transfers the leadership to a node, unless that node has won the election itself.
   void makeLeader(String node, String options) {
     repeatUntil(
         "admin transfer " + node + options,

@@ -9,10 +9,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Checks that an independent Maven project passes dependency convergence, compiles and passes its
- * tests against the installed artifacts.
- */
+/// Checks that an independent Maven project passes dependency convergence, compiles and passes its
+/// tests against the installed artifacts.
 @Tag("long")
 class ConsumerProjectTest {
   private static final Path ROOT = Path.of("..", "..").toAbsolutePath().normalize();
@@ -32,10 +30,8 @@ class ConsumerProjectTest {
     return text;
   }
 
-  /**
-   * Builds in a clone of the repository, because the Maven build that runs this test is still using
-   * the original's files.
-   */
+  /// Builds in a clone of the repository, because the Maven build that runs this test is still
+  /// using the original's files.
   @Test
   void buildsWithDefaultOldestAndNewestDependencies() throws Exception {
     Path clone = work.resolve("clone");

@@ -10,12 +10,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Runs the commands in the counter's README, with this build's classes in place of Maven's jars.
- */
+/// Runs the commands in the counter's README, with this build's classes in place of Maven's jars.
 @Tag("slow")
 class CounterPageTest {
-  /** Defines {@code java -jar}. Without {@code exec}, a node's process ID would be a shell's. */
+  /// Defines `java -jar`. Without `exec`, a node's process ID would be a shell's.
   private static final String PROLOGUE =
       """
       export TMPDIR=$PWD

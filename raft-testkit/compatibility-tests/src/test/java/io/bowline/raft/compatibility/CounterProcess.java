@@ -42,35 +42,33 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 
-/**
- * A node or client process of {@link MixedClusterTest}. It uses only the released API, so the same
- * class file runs on both versions. It answers each line of standard input with one line.
- */
+/// A node or client process of [MixedClusterTest]. It uses only the released API, so the same class
+/// file runs on both versions. It answers each line of standard input with one line.
 final class CounterProcess {
   static final String CLUSTER = "mixed";
 
-  /** The nodes that bootstrap the group. Nodes with higher numbers join it. */
+  /// The nodes that bootstrap the group. Nodes with higher numbers join it.
   static final int INITIAL_NODES = 3;
 
-  /** The system property that names the list of hosts, and so turns autopilot on. */
+  /// The system property that names the list of hosts, and so turns autopilot on.
   static final String HOSTS_PROPERTY = "hosts";
 
-  /** The system property that lengthens the timeouts and lightens the load, for long runs. */
+  /// The system property that lengthens the timeouts and lightens the load, for long runs.
   static final String RELAXED_PROPERTY = "relaxed";
 
   private static final boolean IS_RELAXED = Boolean.getBoolean(RELAXED_PROPERTY);
   private static final String HOSTS_FILE = System.getProperty(HOSTS_PROPERTY, "");
   private static final GroupId GROUP = GroupId.of("counters");
 
-  /** Small segments, so that a snapshot soon lets the leader delete entries. */
+  /// Small segments, so that a snapshot soon lets the leader delete entries.
   private static final StorageOptions STORAGE =
       StorageOptions.defaults().withSegmentBytes(64 << 10);
 
-  /** The features that a cluster uses. */
+  /// The features that a cluster uses.
   enum Setup {
-    /** TLS, host directories on the nodes with odd numbers, and {@link JsonCounters}. */
+    /// TLS, host directories on the nodes with odd numbers, and [JsonCounters].
     FULL,
-    /** Like {@code FULL}, but plaintext, and with {@link RocksCounters} at feature level 3. */
+    /// Like `FULL`, but plaintext, and with [RocksCounters] at feature level 3.
     DATABASE
   }
 
@@ -80,12 +78,12 @@ final class CounterProcess {
   private final JsonCounters counters = new JsonCounters();
   private final AtomicLong databaseRestores = new AtomicLong();
 
-  /** Set only on a node with {@link Setup#DATABASE}. */
+  /// Set only on a node with [Setup#DATABASE].
   private RocksStateMachine<Increment, Reply> database;
 
   private CompletableFuture<Outcome<StateHash>> hash;
 
-  /** Set once the test has created the second group. */
+  /// Set once the test has created the second group.
   private RaftNode<Increment, Reply> secondGroup;
 
   private CounterProcess(Setup setup, List<String> addresses, Path directory) {
@@ -94,9 +92,7 @@ final class CounterProcess {
     this.directory = directory;
   }
 
-  /**
-   * Arguments: {@code SETUP ADDRESSES DIRECTORY}, then {@code node NUMBER} or {@code client KEY}.
-   */
+  /// Arguments: `SETUP ADDRESSES DIRECTORY`, then `node NUMBER` or `client KEY`.
   public static void main(String[] args) throws Exception {
     CounterProcess process =
         new CounterProcess(
@@ -159,7 +155,7 @@ final class CounterProcess {
     }
   }
 
-  /** Leaves the group's settings to the defaults, which may differ between the versions. */
+  /// Leaves the group's settings to the defaults, which may differ between the versions.
   private String openSecondGroup(RaftHost host, Path data) {
     try {
       secondGroup =
@@ -188,7 +184,7 @@ final class CounterProcess {
     return Membership.of(members);
   }
 
-  /** Whether this very replica votes and serves, and not only an earlier one with its ID. */
+  /// Whether this very replica votes and serves, and not only an earlier one with its ID.
   private static boolean isServingVoter(NodeStatus status) {
     Member self = status.membership().member(new Peer(status.self(), status.incarnation()));
     return self != null && self.role() == Member.Role.VOTER && status.service().trouble().isEmpty();
@@ -272,10 +268,8 @@ final class CounterProcess {
     return Integer.parseInt(request[1]);
   }
 
-  /**
-   * Keeps incrementing the counter for {@code key} and checks the replies. No other client writes
-   * this key, so a lost or repeated write shows up as an unexpected count.
-   */
+  /// Keeps incrementing the counter for `key` and checks the replies. No other client writes this
+  /// key, so a lost or repeated write shows up as an unexpected count.
   private void runClient(String key) {
     try (GrpcClientTransport transport =
             setup == Setup.FULL
@@ -333,7 +327,7 @@ final class CounterProcess {
     }
   }
 
-  /** Answers each line of standard input with one line, until the input ends. */
+  /// Answers each line of standard input with one line, until the input ends.
   static void serve(Function<String[], Object> handler) {
     Object library = RaftHost.class.getProtectionDomain().getCodeSource().getLocation();
     new BufferedReader(new InputStreamReader(System.in, UTF_8))

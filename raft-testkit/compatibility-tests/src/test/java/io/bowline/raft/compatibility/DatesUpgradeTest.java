@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Takes three processes with different clocks from the last release to a service with dates. */
+/// Takes three processes with different clocks from the last release to a service with dates.
 @Tag("long")
 class DatesUpgradeTest {
   private static final List<Duration> CLOCK_ERRORS =
@@ -96,7 +96,7 @@ class DatesUpgradeTest {
         .doesNotContain("the clock of n1", "the clock of n2");
   }
 
-  /** Makes the node the leader, and repeats the request until its answer contains the pattern. */
+  /// Makes the node the leader, and repeats the request until its answer contains the pattern.
   private void askLeader(int id, String request, String expected) {
     await(request + "; logs are in " + directory)
         .atMost(TIMEOUT)

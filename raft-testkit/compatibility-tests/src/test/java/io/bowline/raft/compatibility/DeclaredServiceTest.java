@@ -31,7 +31,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Checks that a host takes a service's levels and tables from its declaration. */
+/// Checks that a host takes a service's levels and tables from its declaration.
 @Tag("slow")
 class DeclaredServiceTest {
   record Ban(String customer) {}

@@ -22,11 +22,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Checks every Java block of the README and the manual. A block must either quote a source file of
- * this repository, ignoring whitespace, or compile as statements inside {@link #TEMPLATE}, with the
- * tutorial's service. The examples in the Javadoc of the main types must compile in the same way.
- */
+/// Checks every Java block of the README and the manual. A block must either quote a source file of
+/// this repository, ignoring whitespace, or compile as statements inside [#TEMPLATE], with the
+/// tutorial's service. The examples in the Javadoc of the main types must compile in the same way.
 @Tag("slow")
 class DocSamplesTest {
   private static final Path ROOT = Path.of("../..");
@@ -36,14 +34,12 @@ class DocSamplesTest {
       List.of("raft-core", "raft-grpc-transport", "raft-testkit", "raft-examples");
   private static final Pattern BLOCK = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);
 
-  /** Matches a code block in HTML or in a Markdown comment. */
+  /// Matches a code block in HTML or in a Markdown comment.
   private static final Pattern JAVADOC_EXAMPLE =
       Pattern.compile("(?:<pre>\\{@code|/// ```\\w*)\n(.+?)(?:}</pre>|```)", Pattern.DOTALL);
 
-  /**
-   * The imports and variables that a sample may use without declaring them. The guides link here
-   * from each sample that quotes no source file.
-   */
+  /// The imports and variables that a sample may use without declaring them. The guides link here
+  /// from each sample that quotes no source file.
   private static final String TEMPLATE =
       """
       package com.example.visits;
@@ -102,7 +98,7 @@ class DocSamplesTest {
     sources = sourcesOf(ROOT);
   }
 
-  /** Returns each source file of a source tree, without whitespace. */
+  /// Returns each source file of a source tree, without whitespace.
   static List<String> sourcesOf(Path root) throws IOException {
     List<String> sources = new ArrayList<>();
     for (String module : MODULES) {
@@ -111,10 +107,8 @@ class DocSamplesTest {
     return sources;
   }
 
-  /**
-   * Collects the source files under the path. Skips build output, which other modules may be
-   * changing.
-   */
+  /// Collects the source files under the path. Skips build output, which other modules may be
+  /// changing.
   static void addSources(Path path, List<String> sources) throws IOException {
     if (path.toString().endsWith(".java")) {
       sources.add(withoutWhitespace(Files.readString(path)));
@@ -211,7 +205,7 @@ class DocSamplesTest {
     return Files.writeString(directory.resolve("Sample.java"), TEMPLATE.formatted(imports, body));
   }
 
-  /** Returns the compiler's output if it fails, or else an empty string. */
+  /// Returns the compiler's output if it fails, or else an empty string.
   static String compile(List<Path> files, String classPath, Path classes) {
     List<String> arguments = new ArrayList<>(List.of("-proc:none", "-encoding", "UTF-8"));
     arguments.addAll(List.of("-cp", classPath, "-d", classes.toString()));

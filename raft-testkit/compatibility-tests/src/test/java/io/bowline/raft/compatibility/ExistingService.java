@@ -36,11 +36,9 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.logging.Logger;
 
-/**
- * A service with its own gRPC server and protobuf messages, which also runs a member over TLS.
- * {@link InstallTest} runs it on old libraries and the shaded transport. It answers each line of
- * its standard input with one line.
- */
+/// A service with its own gRPC server and protobuf messages, which also runs a member over TLS.
+/// [InstallTest] runs it on old libraries and the shaded transport. It answers each line of its
+/// standard input with one line.
 final class ExistingService implements StateMachine<Struct, Struct> {
   static final String CLUSTER = "test";
   static final Codec<Struct> CODEC = ProtobufCodec.of(Struct.parser());
@@ -60,7 +58,7 @@ final class ExistingService implements StateMachine<Struct, Struct> {
     return state;
   }
 
-  /** Returns a message whose map has these keys, in this order. */
+  /// Returns a message whose map has these keys, in this order.
   static Struct fields(String... keys) {
     Struct.Builder struct = Struct.newBuilder();
     Arrays.stream(keys)
@@ -101,7 +99,7 @@ final class ExistingService implements StateMachine<Struct, Struct> {
         .bootstrap(Membership.parse(members));
   }
 
-  /** Takes the certificates and the address of n3, a data directory, and the members. */
+  /// Takes the certificates and the address of n3, a data directory, and the members.
   public static void main(String[] args) throws Exception {
     ServerBuilder<?> builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));

@@ -14,10 +14,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Opens the node and the archive that {@link GoldenArchiveWriter} wrote with each release. A
- * failure means that users could not upgrade or restore, so never regenerate the data.
- */
+/// Opens the node and the archive that [GoldenArchiveWriter] wrote with each release. A failure
+/// means that users could not upgrade or restore, so never regenerate the data.
 @Tag("slow")
 @ParameterizedClass
 @ValueSource(
@@ -62,7 +60,7 @@ class GoldenArchiveTest {
     }
   }
 
-  /** In the archive, the backup holds the early appointment, and the log holds the late one. */
+  /// In the archive, the backup holds the early appointment, and the log holds the late one.
   private void assertHasAppointments(OrderNode node) {
     if (!release.equals("bf041975")) { // Preview 6 cannot store java.time values.
       assertThat(node.find(EARLY.start())).contains(EARLY);

@@ -4,14 +4,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 
-/**
- * Writes the data for {@link GoldenArchiveTest}. Run it with a release's classes; see {@code
- * golden/releases/README.md} in the test resources of {@code raft-core}.
- */
+/// Writes the data for [GoldenArchiveTest]. Run it with a release's classes; see
+/// `golden/releases/README.md` in the test resources of `raft-core`.
 final class GoldenArchiveWriter {
   private GoldenArchiveWriter() {}
 
-  /** Takes the output directory as its only argument. */
+  /// Takes the output directory as its only argument.
   public static void main(String[] args) throws Exception {
     Path output = Files.createDirectories(Path.of(args[0]));
     CliRunner cli = CliRunner.ofThisBuild(output);

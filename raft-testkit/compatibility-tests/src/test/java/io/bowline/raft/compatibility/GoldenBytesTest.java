@@ -50,10 +50,8 @@ import java.util.TreeSet;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/**
- * Compares the bytes of the public codecs with those that released builds wrote. Users have stored
- * such bytes, and replicas of two releases must write the same, so never regenerate the files.
- */
+/// Compares the bytes of the public codecs with those that released builds wrote. Users have stored
+/// such bytes, and replicas of two releases must write the same, so never regenerate the files.
 class GoldenBytesTest {
   private static final Path GOLDEN = Path.of("src/test/resources/golden/bytes");
 

@@ -17,10 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Opens the files that the first build with calls wrote through {@link InvoiceHost}. As with {@link
- * GoldenDatabaseTest}, never regenerate the data.
- */
+/// Opens the files that the first build with calls wrote through [InvoiceHost]. As with
+/// [GoldenDatabaseTest], never regenerate the data.
 @Tag("slow")
 class GoldenCallsTest {
   @ParameterizedTest

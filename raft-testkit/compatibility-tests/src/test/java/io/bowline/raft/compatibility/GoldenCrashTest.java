@@ -6,10 +6,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Opens the files that {@link GoldenDatabaseWriter} left in both layouts when it was killed. As
- * with {@link GoldenDatabaseTest}, never regenerate the data.
- */
+/// Opens the files that [GoldenDatabaseWriter] left in both layouts when it was killed. As with
+/// [GoldenDatabaseTest], never regenerate the data.
 @Tag("slow")
 class GoldenCrashTest {
   @ParameterizedTest

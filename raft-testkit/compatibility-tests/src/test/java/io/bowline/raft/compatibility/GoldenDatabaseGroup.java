@@ -46,11 +46,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
-/**
- * The three members that write and open the golden databases. Member n1 has a host directory, and
- * the others have group directories. Requests are built by hand with a fixed session key, so that a
- * later release can retry a command in a stored session.
- */
+/// The three members that write and open the golden databases. Member n1 has a host directory, and
+/// the others have group directories. Requests are built by hand with a fixed session key, so that
+/// a later release can retry a command in a stored session.
 final class GoldenDatabaseGroup implements AutoCloseable {
   static final List<String> MEMBERS = List.of("n0", "n1", "n2");
   static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -60,7 +58,7 @@ final class GoldenDatabaseGroup implements AutoCloseable {
   private static final StorageOptions STORAGE =
       StorageOptions.defaults().withSegmentBytes(64 << 10);
 
-  /** The commands are "note TEXT", "later SECONDS TEXT" and "tick". Each reply is all notes. */
+  /// The commands are "note TEXT", "later SECONDS TEXT" and "tick". Each reply is all notes.
   static final class Notes implements TimedRocksApplication<String, String> {
     static final TimerTable<String> TIMERS = TimerTable.of("later", KeyCodec.utf8());
     private static final Table<Long, String> NOTES =
@@ -114,7 +112,7 @@ final class GoldenDatabaseGroup implements AutoCloseable {
     return RocksStateMachine.open(directory, new Notes(), 4 << 20);
   }
 
-  /** Starts all members, at feature level 3 if the group is new. */
+  /// Starts all members, at feature level 3 if the group is new.
   void start(boolean isNew) throws Exception {
     for (String id : MEMBERS) {
       RocksStateMachine<String, String> state = openDatabase(directory.resolve(id + "-db"));
@@ -140,7 +138,7 @@ final class GoldenDatabaseGroup implements AutoCloseable {
     }
   }
 
-  /** The stored addresses are placeholders, which this transport replaces with today's ports. */
+  /// The stored addresses are placeholders, which this transport replaces with today's ports.
   static Transport transport(String id, List<Integer> ports, Consumer<TransportHandler> onStart) {
     Transport grpc =
         GrpcTransport.builder().plaintext().listen(address(id, ports)).advertise(id + ":1").build();
@@ -151,7 +149,7 @@ final class GoldenDatabaseGroup implements AutoCloseable {
     return intercept(grpc, peers, onStart);
   }
 
-  /** Returns a transport that dials only the given addresses, and reveals the host's handler. */
+  /// Returns a transport that dials only the given addresses, and reveals the host's handler.
   static Transport intercept(
       Transport grpc, Map<NodeId, List<String>> peers, Consumer<TransportHandler> onStart) {
     return (Transport)
@@ -172,7 +170,7 @@ final class GoldenDatabaseGroup implements AutoCloseable {
     return "127.0.0.1:" + ports.get(MEMBERS.indexOf(id));
   }
 
-  /** Returns the notes that a member has applied. */
+  /// Returns the notes that a member has applied.
   String notes(String id) {
     return replicas.get(id).state().inspect(view -> new Notes().query("", view));
   }
@@ -181,12 +179,12 @@ final class GoldenDatabaseGroup implements AutoCloseable {
     return replicas.get(id).node().status().join().membership().settings().featureLevel();
   }
 
-  /** Returns the ID of a new session. */
+  /// Returns the ID of a new session.
   long openSession() {
     return send(new ClientRequest.OpenSession(2, GROUP, TIMEOUT.toNanos(), SESSION_KEY)).index();
   }
 
-  /** Submits a command, and keeps the replies to all of the session's commands cached. */
+  /// Submits a command, and keeps the replies to all of the session's commands cached.
   String submit(long session, long sequence, String command) {
     SessionHeader header = new SessionHeader(session, SESSION_KEY, sequence, 1);
     Payload payload = Payload.of(command.getBytes(UTF_8));

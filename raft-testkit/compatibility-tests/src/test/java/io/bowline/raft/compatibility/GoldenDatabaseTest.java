@@ -28,10 +28,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 
-/**
- * Opens the RocksDB databases that {@link GoldenDatabaseWriter} wrote with each release. A failure
- * means that users could not upgrade or roll back, so never regenerate the data.
- */
+/// Opens the RocksDB databases that [GoldenDatabaseWriter] wrote with each release. A failure means
+/// that users could not upgrade or roll back, so never regenerate the data.
 @Tag("slow")
 @ParameterizedClass
 @ValueSource(
@@ -47,7 +45,7 @@ import org.rocksdb.RocksDB;
       "2b2b76ac"
     })
 class GoldenDatabaseTest {
-  /** A table file ends with a checksum type, 40 bytes, the format version and a magic number. */
+  /// A table file ends with a checksum type, 40 bytes, the format version and a magic number.
   private static final int FOOTER_BYTES = 53;
 
   private final String release;
@@ -96,7 +94,7 @@ class GoldenDatabaseTest {
     }
   }
 
-  /** A new version of RocksDB may change its defaults, and the release must read our files. */
+  /// A new version of RocksDB may change its defaults, and the release must read our files.
   @Test
   void flushesAndRestoresWriteTheFileFormatOfTheRelease() throws Exception {
     Path fresh = data.resolve("fresh");

@@ -12,21 +12,17 @@ import java.io.ByteArrayOutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/**
- * Writes the data for {@link GoldenDatabaseTest}. Run it once for each release that changes a
- * stored format, with that release's classes; see {@code golden/releases/README.md} in the test
- * resources of {@code raft-core}.
- */
+/// Writes the data for [GoldenDatabaseTest]. Run it once for each release that changes a stored
+/// format, with that release's classes; see `golden/releases/README.md` in the test resources of
+/// `raft-core`.
 final class GoldenDatabaseWriter {
-  /** The sequence number of the session's last command. */
+  /// The sequence number of the session's last command.
   static final int LAST_SEQUENCE = 30;
 
   private GoldenDatabaseWriter() {}
 
-  /**
-   * Takes the output directory. With {@code --kill} after it, the process kills itself while n0 and
-   * n1 run.
-   */
+  /// Takes the output directory. With `--kill` after it, the process kills itself while n0 and n1
+  /// run.
   public static void main(String[] args) throws Exception {
     Path output = Files.createDirectories(Path.of(args[0]));
     try (GoldenDatabaseGroup group = new GoldenDatabaseGroup(output)) {

@@ -15,10 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Opens the files that the first build with feature level 4 wrote through {@link AlarmHost}. As
- * with {@link GoldenDatabaseTest}, never regenerate the data.
- */
+/// Opens the files that the first build with feature level 4 wrote through [AlarmHost]. As with
+/// [GoldenDatabaseTest], never regenerate the data.
 @Tag("slow")
 class GoldenDatesTest {
   @ParameterizedTest

@@ -32,11 +32,9 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/**
- * The group that writes and opens the golden data of {@link GoldenDisasterTest}. Each write adds
- * one row. Member n0 is lost. Member n1 had all writes, but its database is lost and its log is
- * damaged in the middle. Member n2 is intact, but stopped early.
- */
+/// The group that writes and opens the golden data of [GoldenDisasterTest]. Each write adds one
+/// row. Member n0 is lost. Member n1 had all writes, but its database is lost and its log is
+/// damaged in the middle. Member n2 is intact, but stopped early.
 final class GoldenDisaster implements AutoCloseable {
   enum Layout {
     GROUP,
@@ -47,7 +45,7 @@ final class GoldenDisaster implements AutoCloseable {
     }
   }
 
-  /** The number of the write whose entry is damaged in the log of n1. */
+  /// The number of the write whose entry is damaged in the log of n1.
   static final int DAMAGED_WRITE = 25;
 
   static final List<String> SURVIVORS = List.of("n1", "n2");
@@ -71,10 +69,8 @@ final class GoldenDisaster implements AutoCloseable {
     this.ports = Ports.free(MEMBERS.size());
   }
 
-  /**
-   * Writes the data to the directory that is the only argument. Run it with a release's classes;
-   * see {@code golden/releases/README.md} in the test resources of {@code raft-core}.
-   */
+  /// Writes the data to the directory that is the only argument. Run it with a release's classes;
+  /// see `golden/releases/README.md` in the test resources of `raft-core`.
   public static void main(String[] args) throws Exception {
     for (Layout layout : Layout.values()) {
       Path directory = Files.createDirectories(Path.of(args[0], layout.folder())).toRealPath();
@@ -157,7 +153,7 @@ final class GoldenDisaster implements AutoCloseable {
     replicas.put(id, new Replica(host, isNew ? group.bootstrap(members) : group.resume()));
   }
 
-  /** Adds the row with this number, and returns how often it has been written. */
+  /// Adds the row with this number, and returns how often it has been written.
   long write(int number) {
     RaftNode<Command, Reply> leader =
         await().atMost(TIMEOUT).until(this::leader, Optional::isPresent).orElseThrow();
@@ -168,7 +164,7 @@ final class GoldenDisaster implements AutoCloseable {
     return replicas.values().stream().map(Replica::node).filter(RaftNode::isLeader).findAny();
   }
 
-  /** Returns the number of each write that a member has applied, once for each time. */
+  /// Returns the number of each write that a member has applied, once for each time.
   List<Integer> writesOn(String id) {
     RaftNode<Command, Reply> node = replicas.get(id).node();
     return IntStream.rangeClosed(0, WRITES)

@@ -19,10 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Recovers a group with the reports and the plan that {@link GoldenDisaster} wrote with a released
- * build. A failure means that users could not upgrade during a recovery, so never regenerate them.
- */
+/// Recovers a group with the reports and the plan that [GoldenDisaster] wrote with a released
+/// build. A failure means that users could not upgrade during a recovery, so never regenerate them.
 @Tag("slow")
 @ParameterizedClass
 @CsvSource({
@@ -54,7 +52,7 @@ class GoldenDisasterTest {
     }
   }
 
-  /** Reports and plans hold absolute paths, which the checksum in their last line covers. */
+  /// Reports and plans hold absolute paths, which the checksum in their last line covers.
   private void relocate(Path file) throws IOException {
     String text = Files.readString(file);
     String body = text.substring(0, text.lastIndexOf("checksum "));

@@ -15,23 +15,21 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** The three hosts that write and open the golden data of {@link GoldenShardsTest}. */
+/// The three hosts that write and open the golden data of [GoldenShardsTest].
 final class GoldenShards implements AutoCloseable {
-  /** The group whose log is compacted, so that only the databases hold its first commands. */
+  /// The group whose log is compacted, so that only the databases hold its first commands.
   static final String COMPACTED = "compacted";
 
-  /** The group whose log holds all of its commands. */
+  /// The group whose log holds all of its commands.
   static final String LOGGED = "logged";
 
-  /** A deployed service must not gain the safeguards, and the first golden data predates them. */
+  /// A deployed service must not gain the safeguards, and the first golden data predates them.
   static final RocksService SERVICE = ShardHost.addTo(RocksService.withoutSafeguards());
 
   private final List<ShardHost> hosts = new ArrayList<>();
 
-  /**
-   * Writes the data to the directory that is the only argument. Run it with a release's classes;
-   * see {@code golden/releases/README.md} in the test resources of {@code raft-core}.
-   */
+  /// Writes the data to the directory that is the only argument. Run it with a release's classes;
+  /// see `golden/releases/README.md` in the test resources of `raft-core`.
   public static void main(String[] args) throws Exception {
     try (GoldenShards cluster = new GoldenShards()) {
       cluster.start(Path.of(args[0]));

@@ -12,10 +12,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Opens the hosts that {@link GoldenShards} wrote with each released build. A failure means that
- * users could not upgrade, so never regenerate the data.
- */
+/// Opens the hosts that [GoldenShards] wrote with each released build. A failure means that users
+/// could not upgrade, so never regenerate the data.
 @Tag("slow")
 class GoldenShardsTest {
   @ParameterizedTest

@@ -34,11 +34,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Clones the last commit, runs the documented install command, and builds a separate project
- * against the installed artifacts. Uses a temporary Maven repository, so it neither sees nor
- * replaces a Bowline that the developer has installed.
- */
+/// Clones the last commit, runs the documented install command, and builds a separate project
+/// against the installed artifacts. Uses a temporary Maven repository, so it neither sees nor
+/// replaces a Bowline that the developer has installed.
 @Tag("slow")
 class InstallTest {
   private static final String VERSION = "0.1.0-SNAPSHOT";
@@ -131,7 +129,7 @@ class InstallTest {
         .containsExactlyInAnyOrderElementsOf(coreJarsAnd("grpc-transport"));
   }
 
-  /** Returns the names of the jars that raft-core brings, and of those of further modules. */
+  /// Returns the names of the jars that raft-core brings, and of those of further modules.
   private static List<String> coreJarsAnd(String... others) {
     return Stream.concat(
             Stream.of("protocol", "support", "storage", "client", "core"), Stream.of(others))
@@ -155,7 +153,7 @@ class InstallTest {
         .containsExactlyInAnyOrderElementsOf(coreJarsAnd("grpc-transport"));
   }
 
-  /** Runs a command line of the manual that starts with {@code mvn}. */
+  /// Runs a command line of the manual that starts with `mvn`.
   private static void runMaven(Path directory, String line) throws Exception {
     List<String> command = new ArrayList<>(List.of(line.split(" ")));
     command.set(0, BuildCommands.maven());
@@ -218,7 +216,7 @@ class InstallTest {
     assertThat(shadedTransport().getParent()).isDirectoryNotContaining("glob:**-all.jar");
   }
 
-  /** Vulnerability scanners read these files, because they do not recognize relocated classes. */
+  /// Vulnerability scanners read these files, because they do not recognize relocated classes.
   @Test
   void shadedTransportNamesEachBundledLibraryAndItsVersion() throws Exception {
     List<String> bundled = new ArrayList<>();
@@ -295,7 +293,7 @@ class InstallTest {
     assertThat(log).content().contains("role changed (role=LEADER, leader=n3)");
   }
 
-  /** Returns the class path that Maven gives a service with old libraries. */
+  /// Returns the class path that Maven gives a service with old libraries.
   private static String resolveExistingService(Path directory) throws Exception {
     Files.copy(Path.of("src/test/resources/existing-service.xml"), directory.resolve("pom.xml"));
     commands.runOrFail(
@@ -313,7 +311,7 @@ class InstallTest {
     return Path.of("target/test-classes").toAbsolutePath() + File.pathSeparator + libraries + "/*";
   }
 
-  /** Returns the jars on the runtime class path of a module of the clone. */
+  /// Returns the jars on the runtime class path of a module of the clone.
   private static List<Path> runtimeJarsOf(String module) throws Exception {
     Path classPath = work.resolve("class-path.txt");
     commands.runOrFail(
@@ -333,7 +331,7 @@ class InstallTest {
     return name.endsWith(".class") && shaded.getEntry("io/bowline/shaded/" + name) != null;
   }
 
-  /** Derives {@code GROUP:ARTIFACT:VERSION} from a jar's place in the repository. */
+  /// Derives `GROUP:ARTIFACT:VERSION` from a jar's place in the repository.
   private static String coordinatesOf(Path jar) {
     Path version = repository.relativize(jar).getParent();
     Path artifact = version.getParent();
@@ -341,7 +339,7 @@ class InstallTest {
     return group + ":" + artifact.getFileName() + ":" + version.getFileName();
   }
 
-  /** No POM names the Netty inside grpc-netty-shaded. Its modules all have the same version. */
+  /// No POM names the Netty inside grpc-netty-shaded. Its modules all have the same version.
   private static List<String> nettyModulesIn(ZipFile jar) throws IOException {
     ZipEntry versions = jar.getEntry("META-INF/io.grpc.netty.shaded.io.netty.versions.properties");
     if (versions == null) {
@@ -371,7 +369,7 @@ class InstallTest {
     return work.resolve("clone/raft-grpc-transport/cli/target/bowline-cli-" + VERSION + "-all.jar");
   }
 
-  /** Links the entries of a directory into another, so that downloads are not repeated. */
+  /// Links the entries of a directory into another, so that downloads are not repeated.
   private static void linkAllExcept(String excluded, Path from, Path to) throws IOException {
     Files.createDirectories(to);
     try (Stream<Path> entries = Files.list(from)) {

@@ -31,12 +31,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
 
-/**
- * A host of a service that charges invoices from its second version on. The first version also runs
- * on the last release. The third only marks each receipt, from application level 3.
- */
+/// A host of a service that charges invoices from its second version on. The first version also
+/// runs on the last release. The third only marks each receipt, from application level 3.
 final class InvoiceHost implements AutoCloseable {
-  /** Each invoice's receipts, which are empty until it is settled. */
+  /// Each invoice's receipts, which are empty until it is settled.
   private static final Table<String, String> RECEIPTS =
       Table.of("receipts", KeyCodec.utf8(), Codec.utf8());
 
@@ -49,7 +47,7 @@ final class InvoiceHost implements AutoCloseable {
           .command(CommandType.of("ping", Codec.bool(), Codec.bool()), (_, _) -> true)
           .scan(LIST, (view, _) -> view.scan(RECEIPTS).toList().toString());
 
-  /** A class of its own, which the last release never loads. */
+  /// A class of its own, which the last release never loads.
   static final class Charging {
     static final CallTable<String, String> CHARGES =
         CallTable.of("charges", Codec.utf8(), Codec.utf8());
@@ -118,7 +116,7 @@ final class InvoiceHost implements AutoCloseable {
     node = isNew ? main.bootstrap(members) : main.resume();
   }
 
-  /** Arguments: {@code DIRECTORY MEMBERS ID VERSION GATEWAY_URL}. */
+  /// Arguments: `DIRECTORY MEMBERS ID VERSION GATEWAY_URL`.
   public static void main(String[] args) throws Exception {
     int version = Integer.parseInt(args[3]);
     Function<RaftHost, GroupBuilder<Command, Reply>> group =

@@ -17,15 +17,13 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/**
- * The service of {@link MixedClusterTest}. Its commands, replies and snapshots are JSON with sets
- * and maps, and {@code apply} does not depend on their order.
- *
- * <p>Synchronized, because the test inspects the state from another thread.
- */
+/// The service of [MixedClusterTest]. Its commands, replies and snapshots are JSON with sets and
+/// maps, and `apply` does not depend on their order.
+///
+/// Synchronized, because the test inspects the state from another thread.
 final class JsonCounters
     implements QueryableStateMachine<JsonCounters.Increment, JsonCounters.Reply>, Snapshottable {
-  /** Increments the counter {@code key}, toggles the tags and adds the amounts to their totals. */
+  /// Increments the counter `key`, toggles the tags and adds the amounts to their totals.
   record Increment(String key, Set<String> tags, Map<String, Long> amounts) {
     static Increment numbered(String key, long number) {
       return new Increment(
@@ -44,7 +42,7 @@ final class JsonCounters
     }
   }
 
-  /** Returns the count of this build's client. A watch waits for the requested count. */
+  /// Returns the count of this build's client. A watch waits for the requested count.
   static final QueryType<Long, Long> REACHES =
       QueryType.of("count", Codec.int64(), Codec.int64())
           .waitingOn(_ -> "", (wanted, count) -> count >= wanted);
@@ -97,7 +95,7 @@ final class JsonCounters
     return restores;
   }
 
-  /** Returns the state as text that does not depend on the order of its sets and maps. */
+  /// Returns the state as text that does not depend on the order of its sets and maps.
   synchronized String describe() {
     return new State(
             new TreeMap<>(state.counts()),

@@ -34,9 +34,9 @@ import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
 import picocli.CommandLine;
 
-/** Validates the manifests against the Kubernetes model, and their commands against the CLI. */
+/// Validates the manifests against the Kubernetes model, and their commands against the CLI.
 class KubernetesManifestsTest {
-  /** Rejects unknown fields, which the model would otherwise accept as additional properties. */
+  /// Rejects unknown fields, which the model would otherwise accept as additional properties.
   private static final ObjectMapper STRICT =
       new ObjectMapper()
           .setAnnotationIntrospector(
@@ -243,7 +243,7 @@ class KubernetesManifestsTest {
         .subcommand();
   }
 
-  /** The other tests, and the rehearsal in pods.py, then hold for both manifests. */
+  /// The other tests, and the rehearsal in pods.py, then hold for both manifests.
   @Test
   void seatsManifestDiffersOnlyInItsNameAndTheNeedsOfRocksDb() throws IOException {
     String seats = text(VISITS.replace("visits", "seats"));

@@ -32,10 +32,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Upgrades a three-node cluster from the last release to this build and rolls it back, one node at
- * a time. A client of each version writes and reads throughout.
- */
+/// Upgrades a three-node cluster from the last release to this build and rolls it back, one node at
+/// a time. A client of each version writes and reads throughout.
 @Tag("slow")
 class MixedClusterTest {
   private static final int SPARE_NODES = 2;
@@ -49,7 +47,7 @@ class MixedClusterTest {
   private Setup setup;
   private String addresses;
 
-  /** If set, nodes of the current version start with autopilot. */
+  /// If set, nodes of the current version start with autopilot.
   private Path hostsFile;
 
   private boolean isRelaxed;
@@ -88,7 +86,7 @@ class MixedClusterTest {
     assertEveryWriteAppliedOnce();
   }
 
-  /** Writes through each node to the group that was created during the upgrade. */
+  /// Writes through each node to the group that was created during the upgrade.
   private void assertSecondGroupCountsFrom(long first) {
     for (int id = 0; id < INITIAL_NODES; id++) {
       assertThat(number(nodes.get(id), "incrementSecond")).isEqualTo(first + id);
@@ -206,7 +204,7 @@ class MixedClusterTest {
     }
   }
 
-  /** Compares the hashes of all databases at one index, and the verdicts on their replies. */
+  /// Compares the hashes of all databases at one index, and the verdicts on their replies.
   private void assertDatabasesEqual(int leader) {
     List<String> hashes =
         await("hashes at one index; logs are in " + directory)
@@ -227,7 +225,7 @@ class MixedClusterTest {
     return nodes.values().stream().map(node -> ask(node, "hash")).toList();
   }
 
-  /** An election during the comparison may make nodes refuse, or hash at different entries. */
+  /// An election during the comparison may make nodes refuse, or hash at different entries.
   private static boolean areAtOneIndex(List<String> hashes) {
     return hashes.stream().allMatch(hash -> hash.startsWith("Committed"))
         && hashes.stream().map(hash -> hash.replaceFirst("reply=.*", "")).distinct().count() == 1;
@@ -271,7 +269,7 @@ class MixedClusterTest {
     }
   }
 
-  /** Repeats the request while the node is writing a snapshot of its own accord. */
+  /// Repeats the request while the node is writing a snapshot of its own accord.
   private void takeSnapshot(NodeProcess node) {
     String outcome =
         await()
@@ -281,7 +279,7 @@ class MixedClusterTest {
     assertThat(outcome).startsWith("Taken");
   }
 
-  /** Lets one leader add a new voter, which needs a snapshot, and another leader remove it. */
+  /// Lets one leader add a new voter, which needs a snapshot, and another leader remove it.
   private void addAndRemove(int id, Version version, int adder, int remover) throws IOException {
     // A node keeps its log from the older of two snapshots.
     for (int round = 0; round < 2; round++) {
@@ -300,7 +298,7 @@ class MixedClusterTest {
     nodes.remove(id).close();
   }
 
-  /** Repeats the request if necessary, because a busy machine can cause an election. */
+  /// Repeats the request if necessary, because a busy machine can cause an election.
   private void changeMembership(int leader, String request, Predicate<String> isDone) {
     await(request + "; logs are in " + directory)
         .atMost(TIMEOUT)
@@ -327,7 +325,7 @@ class MixedClusterTest {
     return Boolean.parseBoolean(ask(node, "isLeader"));
   }
 
-  /** Waits until every node has applied new writes from both clients. */
+  /// Waits until every node has applied new writes from both clients.
   private void awaitProgress() {
     clients.forEach((version, client) -> {
       long target = number(client, "acknowledged") + 20;

@@ -34,10 +34,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Upgrades a cluster with placed groups from the last release to this build and rolls it back, one
- * host at a time. A client of each version writes to the groups throughout.
- */
+/// Upgrades a cluster with placed groups from the last release to this build and rolls it back, one
+/// host at a time. A client of each version writes to the groups throughout.
 @Tag("long")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class MixedPlacementTest {
@@ -244,7 +242,7 @@ class MixedPlacementTest {
             version, name, main, "host", name, addresses.get(id), directory.toString()));
   }
 
-  /** Waits until each group has just the replicas that every host wants, and accepts writes. */
+  /// Waits until each group has just the replicas that every host wants, and accepts writes.
   private void awaitSettled(String step) {
     eventually("the hosts settle after " + step)
         .untilAsserted(() -> {

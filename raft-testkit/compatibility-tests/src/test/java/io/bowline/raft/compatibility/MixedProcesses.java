@@ -10,10 +10,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Runs test classes as processes, on the last release or on this build, and kills them when closed.
- * A process must answer its requests with {@link CounterProcess#serve}.
- */
+/// Runs test classes as processes, on the last release or on this build, and kills them when
+/// closed. A process must answer its requests with [CounterProcess#serve].
 final class MixedProcesses implements AutoCloseable {
   static final Duration TIMEOUT = Duration.ofMinutes(3);
 
@@ -31,7 +29,7 @@ final class MixedProcesses implements AutoCloseable {
     this.logs = logs;
   }
 
-  /** The arguments are any system properties, the main class, and its arguments. */
+  /// The arguments are any system properties, the main class, and its arguments.
   NodeProcess start(Version version, String name, String... arguments) throws IOException {
     boolean released = version == Version.RELEASED;
     List<String> command = new ArrayList<>(java(classPath(version)));
@@ -53,7 +51,7 @@ final class MixedProcesses implements AutoCloseable {
     return version == Version.RELEASED ? releasedClassPath : System.getProperty("java.class.path");
   }
 
-  /** Returns the start of a command that runs a small JVM. */
+  /// Returns the start of a command that runs a small JVM.
   static List<String> java(String classPath) {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     return List.of(

@@ -30,10 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/**
- * The only member of a group of {@link Orders} and {@link Appointments}, which is new, reopened or
- * restored.
- */
+/// The only member of a group of [Orders] and [Appointments], which is new, reopened or restored.
 final class OrderNode implements AutoCloseable {
   static final String GROUP = "s0";
 
@@ -44,7 +41,7 @@ final class OrderNode implements AutoCloseable {
   private final RaftNode<Command, Reply> node;
   private TransportHandler handler;
 
-  /** The directory's name is also the cluster ID. */
+  /// The directory's name is also the cluster ID.
   OrderNode(Path directory) throws Exception {
     GrpcTransport grpc = GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build();
     host =
@@ -65,7 +62,7 @@ final class OrderNode implements AutoCloseable {
             : group.bootstrap(Membership.parse("n0=" + address()).withFeatureLevel(3));
   }
 
-  /** Returns the CLI command that restores the folder {@code archive} for this class to open. */
+  /// Returns the CLI command that restores the folder `archive` for this class to open.
   static String restoreCommand(String directory) {
     return "restore archive %s/raft --cluster %s --group %s --node n0 --address 127.0.0.1:7900"
         .formatted(directory, directory, GROUP);
@@ -94,12 +91,12 @@ final class OrderNode implements AutoCloseable {
         .orElseThrow();
   }
 
-  /** Returns the ID of a new session. */
+  /// Returns the ID of a new session.
   long openSession() {
     return send(new ClientRequest.OpenSession(2, GROUP_ID, TIMEOUT.toNanos(), SESSION_KEY)).index();
   }
 
-  /** Places an order, and keeps the replies to all of the session's commands cached. */
+  /// Places an order, and keeps the replies to all of the session's commands cached.
   Reply place(long session, long sequence, Order order) {
     SessionHeader header = new SessionHeader(session, SESSION_KEY, sequence, 1);
     Payload command =

@@ -13,7 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 
-/** A command that stores JSON under rising keys, or rejects it. */
+/// A command that stores JSON under rising keys, or rejects it.
 final class Orders {
   static final String REASON = "the price is negative";
 
@@ -22,10 +22,10 @@ final class Orders {
   private static final Codec<Order> JSON = JacksonCodec.stable(Order.class);
   static final Table<Long, Order> ORDERS = Table.of("orders", KeyCodec.int64(), JSON);
 
-  /** Returns the number of stored orders. */
+  /// Returns the number of stored orders.
   static final CommandType<Order, Long> PLACE = CommandType.of("place", JSON, Codec.int64());
 
-  /** Counts the stored orders that equal the given one. */
+  /// Counts the stored orders that equal the given one.
   static final QueryType<Order, Long> COUNT = QueryType.of("orders", JSON, Codec.int64());
 
   static final Order VALID = new Order(1.5, new LinkedHashSet<>(List.of("tea", "jam")), null);

@@ -17,14 +17,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Compiles the program in {@code docs/guide/plain-raft.md}, and runs that page's commands. {@link
- * InstallTest} builds its POM.
- */
+/// Compiles the program in `docs/guide/plain-raft.md`, and runs that page's commands. [InstallTest]
+/// builds its POM.
 class PlainRaftPageTest {
   static final String PAGE = "docs/guide/plain-raft.md";
 
-  /** The files that the page's Java blocks become in the reader's project, in the page's order. */
+  /// The files that the page's Java blocks become in the reader's project, in the page's order.
   static final List<Path> FILES =
       List.of(
           Path.of("src/main/java/Counter.java"),
@@ -33,11 +31,11 @@ class PlainRaftPageTest {
 
   private static final Path RECIPES = ReleasedBuild.PROJECT_ROOT.resolve("raft-examples/recipes");
 
-  /** Matches the class path entries that the page's project does not depend on. */
+  /// Matches the class path entries that the page's project does not depend on.
   private static final Pattern NOT_A_DEPENDENCY =
       Pattern.compile("rocksdb|jackson|spring|micrometer|raft-testkit|raft-examples");
 
-  /** Defines the page's programs. Without {@code exec}, a job's process ID would be a shell's. */
+  /// Defines the page's programs. Without `exec`, a job's process ID would be a shell's.
   private static final String PROLOGUE =
       """
       java() {
@@ -46,7 +44,7 @@ class PlainRaftPageTest {
       }
       """;
 
-  /** Continues the page's commands with the two start methods that it only describes. */
+  /// Continues the page's commands with the two start methods that it only describes.
   private static final String RESUME_AND_JOIN =
       """
       ```sh
@@ -102,7 +100,7 @@ class PlainRaftPageTest {
     }
   }
 
-  /** Returns the class path of the compiled program. */
+  /// Returns the class path of the compiled program.
   private String compile(List<String> sources) throws IOException {
     String classPath =
         Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))

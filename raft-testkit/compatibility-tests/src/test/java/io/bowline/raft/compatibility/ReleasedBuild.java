@@ -16,15 +16,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * Compiles the last release from git history into {@code target}. The result is never installed,
- * because it has the same Maven version as the current build. All tests share it until {@code mvn
- * clean}.
- */
+/// Compiles the last release from git history into `target`. The result is never installed, because
+/// it has the same Maven version as the current build. All tests share it until `mvn clean`.
 final class ReleasedBuild {
   static final Path PROJECT_ROOT = Path.of("../..").toAbsolutePath().normalize();
 
-  /** The commit of the last release, preview 16. */
+  /// The commit of the last release, preview 16.
   private static final String COMMIT = "2b2b76ac";
 
   private static final List<String> MODULES =
@@ -43,7 +40,7 @@ final class ReleasedBuild {
     return file.startsWith(DIRECTORY);
   }
 
-  /** Returns the test class path with the release's libraries and CLI in place of this build. */
+  /// Returns the test class path with the release's libraries and CLI in place of this build.
   static String classPath() throws IOException, InterruptedException {
     buildOnce();
     Stream<Path> own =
@@ -71,7 +68,7 @@ final class ReleasedBuild {
     }
   }
 
-  /** Writes the release's source tree, or skips the calling test if git does not have it. */
+  /// Writes the release's source tree, or skips the calling test if git does not have it.
   static void extractSources(Path directory) throws IOException, InterruptedException {
     BuildCommands commands = new BuildCommands(directory.resolve("git.log"));
     assumeTrue(commands.hasCommit(COMMIT), "needs git and a clone that contains commit " + COMMIT);

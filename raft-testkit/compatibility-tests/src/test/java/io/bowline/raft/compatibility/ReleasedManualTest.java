@@ -24,17 +24,15 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 import picocli.CommandLine.ParseResult;
 
-/**
- * Checks that the manual and the examples of the last release work on this build.
- *
- * <p>An intended break needs a step in the changelog, and a file in {@link #UPGRADE_STEPS} that
- * takes this step in the release's sources or pages.
- */
+/// Checks that the manual and the examples of the last release work on this build.
+///
+/// An intended break needs a step in the changelog, and a file in [#UPGRADE_STEPS] that takes this
+/// step in the release's sources or pages.
 @Tag("slow")
 class ReleasedManualTest {
   private static final Path UPGRADE_STEPS = Path.of("src/test/resources/upgrade-steps");
 
-  /** The sources that the manual quotes or links as programs to copy. */
+  /// The sources that the manual quotes or links as programs to copy.
   private static final List<String> EXAMPLES =
       List.of(
           "raft-examples/counter/src/main/java",
@@ -49,7 +47,7 @@ class ReleasedManualTest {
           "raft-testkit/compatibility-tests/src/test/java/com/example/wallet/declared",
           "raft-testkit/compatibility-tests/src/test/java/io/bowline/raft/compatibility/ExistingService.java");
 
-  /** These tests check pages, or the texts of messages, which no release promises to keep. */
+  /// These tests check pages, or the texts of messages, which no release promises to keep.
   private static final String TESTS_OF_TEXTS =
       ".*\\.(Cookbook|CodecWarning|FailureReport|ReadmeReport)Test";
 
@@ -58,10 +56,10 @@ class ReleasedManualTest {
   @TempDir static Path release;
   @TempDir static Path classes;
 
-  /** The examples' sources before the upgrade steps, because the pages quote those. */
+  /// The examples' sources before the upgrade steps, because the pages quote those.
   private static final List<String> examples = new ArrayList<>();
 
-  /** This build's libraries, and the release's examples in place of this build's. */
+  /// This build's libraries, and the release's examples in place of this build's.
   private static String classPath;
 
   @BeforeAll
@@ -149,7 +147,7 @@ class ReleasedManualTest {
         });
   }
 
-  /** Tables and sentences name many flags that no whole command line has. */
+  /// Tables and sentences name many flags that no whole command line has.
   @Test
   void flagsThatTheRunbooksNameExist() throws IOException {
     List<Path> runbooks = filesIn(release.resolve("docs/operations"), ".*\\.md");
@@ -198,7 +196,7 @@ class ReleasedManualTest {
             keys.stream().map(key -> key.toUpperCase(Locale.ROOT).replaceAll("\\W", "_")).toList());
   }
 
-  /** {@code MetricsPageTest} checks that this build emits the metrics of its own page. */
+  /// `MetricsPageTest` checks that this build emits the metrics of its own page.
   @Test
   void metricsKeepTheirNamesAndTypes() throws IOException {
     String page = "docs/operations/metrics.md";
@@ -224,7 +222,7 @@ class ReleasedManualTest {
     }
   }
 
-  /** Returns the first group of each match in the files. */
+  /// Returns the first group of each match in the files.
   private static List<String> find(String regex, List<Path> files) throws IOException {
     Pattern pattern = Pattern.compile(regex);
     List<String> found = new ArrayList<>();

@@ -23,20 +23,18 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeSet;
 
-/**
- * The counters of {@link MixedClusterTest} in RocksDB, with timers and a watch.
- *
- * <p>Each increment sets, renews or cancels the timers of its tags. The state records which timers
- * fired at which index and in which order, so replicas differ if two versions disagree on that.
- */
+/// The counters of [MixedClusterTest] in RocksDB, with timers and a watch.
+///
+/// Each increment sets, renews or cancels the timers of its tags. The state records which timers
+/// fired at which index and in which order, so replicas differ if two versions disagree on that.
 final class RocksCounters implements TimedRocksApplication<Increment, Reply> {
-  /** The counter of fired timers. */
+  /// The counter of fired timers.
   static final String FIRED = "fired";
 
-  /** Incrementing this counter stores enough data for a snapshot of many chunks. */
+  /// Incrementing this counter stores enough data for a snapshot of many chunks.
   static final String BULK = "bulk";
 
-  /** Waits until a counter reaches a value. The request is the key, a space and the value. */
+  /// Waits until a counter reaches a value. The request is the key, a space and the value.
   static final QueryType<String, Long> REACHES =
       QueryType.of("reaches", Codec.utf8(), Codec.int64())
           .waitingOn(

@@ -19,10 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Runs rollout.sh with shell functions in place of kubectl and the CLI. Each pod is a file that
- * holds its revision. A file such as report-221 overrides doctor's report for those revisions.
- */
+/// Runs rollout.sh with shell functions in place of kubectl and the CLI. Each pod is a file that
+/// holds its revision. A file such as report-221 overrides doctor's report for those revisions.
 @Tag("slow")
 @Timeout(60)
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux")
@@ -64,7 +62,7 @@ class RolloutScriptTest {
     report = "{\"findings\":[\"diverged\"],\"findingCodes\":[\"" + code + "\"],\"noteCodes\":[]}";
   }
 
-  /** Returns the exit code and each pod's revision. */
+  /// Returns the exit code and each pod's revision.
   private String rollOut(String revision, String... flags) throws Exception {
     List<String> command = new ArrayList<>(List.of("bash", "-c", FAKES, SCRIPT.toString()));
     command.addAll(List.of(flags));

@@ -11,10 +11,8 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Checks that the simulator tests which users copy keep the default length. A short run lies within
- * the simulator's calm period, and so passes without meeting a fault.
- */
+/// Checks that the simulator tests which users copy keep the default length. A short run lies
+/// within the simulator's calm period, and so passes without meeting a fault.
 class SampleSimTestLengthTest {
   private static final Pattern ANNOTATION = Pattern.compile("(?m)^ *@SimTest\\([^)]*\\)");
 

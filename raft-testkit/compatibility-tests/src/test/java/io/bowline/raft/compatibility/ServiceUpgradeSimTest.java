@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests that random upgrades find the usual mistakes in a release, and pass a correct one. */
+/// Tests that random upgrades find the usual mistakes in a release, and pass a correct one.
 @Tag("slow")
 class ServiceUpgradeSimTest {
   private static final TimerTable<String> EXPIRY = TimerTable.of("expiry", KeyCodec.utf8());
@@ -43,7 +43,7 @@ class ServiceUpgradeSimTest {
     TIGHTENED_CONSTRUCTOR
   }
 
-  /** A warehouse whose stock expires. */
+  /// A warehouse whose stock expires.
   private static final class Version1 {
     record OldDelivery(String item, long count) {}
 
@@ -70,7 +70,7 @@ class ServiceUpgradeSimTest {
             .timers(EXPIRY, (item, tx) -> tx.delete(ITEMS, item));
   }
 
-  /** Limits a delivery, stores its supplier, adds a command, and changes the query's answer. */
+  /// Limits a delivery, stores its supplier, adds a command, and changes the query's answer.
   private static final class Version2 {
     static final long MAX_DELIVERY = 90;
 
@@ -160,7 +160,7 @@ class ServiceUpgradeSimTest {
         : newer.legacyCommands(1, Command.codec(List.of(Version1.DELIVER)));
   }
 
-  /** Returns only odd seeds, because the even ones run only the new version. */
+  /// Returns only odd seeds, because the even ones run only the new version.
   private static LongStream upgradingSeeds(int count) {
     return LongStream.iterate(1, seed -> seed + 2).limit(count);
   }

@@ -43,26 +43,24 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * A host under autopilot, whose root group and placed groups run a {@link RocksService} with typed
- * commands and timers. The same class file runs on the last release and on this build.
- */
+/// A host under autopilot, whose root group and placed groups run a [RocksService] with typed
+/// commands and timers. The same class file runs on the last release and on this build.
 final class ShardHost implements AutoCloseable {
   static final int VOTERS = 3;
 
-  /** Increments a counter, and returns its new value. */
+  /// Increments a counter, and returns its new value.
   static final CommandType<String, Long> ADD = CommandType.of("add", Codec.utf8(), Codec.int64());
 
-  /** Sets a timer that fires after the given milliseconds. */
+  /// Sets a timer that fires after the given milliseconds.
   static final CommandType<Long, Long> REMIND =
       CommandType.of("remind", Codec.int64(), Codec.int64());
 
   static final QueryType<String, Long> COUNT = QueryType.of("count", Codec.utf8(), Codec.int64());
 
-  /** The counter of fired timers. */
+  /// The counter of fired timers.
   static final String FIRED = "fired";
 
-  /** A counter that differs between replicas if they fire a timer at different entries. */
+  /// A counter that differs between replicas if they fire a timer at different entries.
   static final String FIRING_HISTORY = "history";
 
   private static final GroupId ROOT = GroupId.of("root");
@@ -147,14 +145,14 @@ final class ShardHost implements AutoCloseable {
         instanceof MembershipOutcome.Done;
   }
 
-  /** Returns the problems of the attempt, or "{}" if it or an earlier one created the group. */
+  /// Returns the problems of the attempt, or "{}" if it or an earlier one created the group.
   String create(String group) {
     var problems = GroupAdmin.of(host, TIMEOUT).create(GroupId.of(group)).join().problems();
     // The release has no GroupsOutcome.existing.
     return problems.toString().contains("=EXISTS: ") ? "{}" : problems.toString();
   }
 
-  /** Returns the placed groups that have a replica here. */
+  /// Returns the placed groups that have a replica here.
   List<String> shards() {
     return host.groups().keySet().stream()
         .filter(group -> !group.equals(ROOT))
@@ -167,19 +165,19 @@ final class ShardHost implements AutoCloseable {
     return host.groups().get(GroupId.of(group));
   }
 
-  /** Increments a counter of a group that has a replica here, and returns its new value. */
+  /// Increments a counter of a group that has a replica here, and returns its new value.
   long add(String group, String key) {
     try (var client = replica(group).clientBuilder().timeout(Duration.ofMinutes(2)).open()) {
       return client.submit(ADD, key).join().orElseThrow();
     }
   }
 
-  /** Reads a counter from the local replica, or returns -1 if the replica refuses. */
+  /// Reads a counter from the local replica, or returns -1 if the replica refuses.
   long count(String group, String key) {
     return replica(group).readStale(COUNT, key).join().orElse(-1L);
   }
 
-  /** Returns the status of each replica that has trouble, or that autopilot has yet to change. */
+  /// Returns the status of each replica that has trouble, or that autopilot has yet to change.
   List<NodeStatus> unsettled() {
     return host.groups().entrySet().stream()
         .flatMap(group ->

@@ -20,16 +20,16 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/** A host or client process of {@link MixedPlacementTest}, on either version. */
+/// A host or client process of [MixedPlacementTest], on either version.
 final class ShardProcess {
-  /** The groups that the clients write to. */
+  /// The groups that the clients write to.
   static final List<String> SHARDS = List.of("s0", "s1", "s2", "s3");
 
   private static final Duration PAUSE_BETWEEN_ROUNDS = Duration.ofMillis(200);
 
   private ShardProcess() {}
 
-  /** Arguments: {@code host ID ADDRESS DIRECTORY} or {@code client KEY ADDRESSES}. */
+  /// Arguments: `host ID ADDRESS DIRECTORY` or `client KEY ADDRESSES`.
   public static void main(String[] args) throws Exception {
     if (args[0].equals("host")) {
       runHost(args[1], args[2], Path.of(args[3]));
@@ -59,10 +59,8 @@ final class ShardProcess {
     }
   }
 
-  /**
-   * In each round, increments the counter {@code key} and sets a timer in every shard. No other
-   * client writes this counter, so a lost or repeated write shows in the reply.
-   */
+  /// In each round, increments the counter `key` and sets a timer in every shard. No other client
+  /// writes this counter, so a lost or repeated write shows in the reply.
   private static void runClient(String key, List<String> addresses) {
     List<CommandType<?, ?>> types = List.of(ShardHost.ADD, ShardHost.REMIND, Orders.PLACE);
     List<RaftClient<Command, Reply>> clients = new ArrayList<>();

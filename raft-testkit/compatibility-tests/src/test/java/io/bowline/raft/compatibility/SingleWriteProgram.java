@@ -12,7 +12,7 @@ import io.bowline.raft.model.NodeId;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** Starts one node in the working directory, writes through gRPC, and prints the outcome. */
+/// Starts one node in the working directory, writes through gRPC, and prints the outcome.
 final class SingleWriteProgram implements StateMachine<String, String> {
   @Override
   public void apply(CommittedBatch<String, String> batch) {

@@ -12,11 +12,11 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
-/** A Markdown page whose code blocks a test runs as a reader would. */
+/// A Markdown page whose code blocks a test runs as a reader would.
 record TutorialPage(String text) {
   private static final Pattern PORT = Pattern.compile("(?<=127\\.0\\.0\\.1:)\\d+");
 
-  /** Defines the CLI. On a busy machine, its search for the leader can time out, with no effect. */
+  /// Defines the CLI. On a busy machine, its search for the leader can time out, with no effect.
   private static final String BOWLINE =
       """
       bowline() {
@@ -48,7 +48,7 @@ record TutorialPage(String text) {
     return block.matcher(text).results().map(match -> match.group(1)).toList();
   }
 
-  /** Runs a Bash script until it and its background jobs have ended, and returns its output. */
+  /// Runs a Bash script until it and its background jobs have ended, and returns its output.
   static List<String> run(String script, String classPath, Path directory) throws Exception {
     Path output = directory.resolve("output.log");
     ProcessBuilder builder = new ProcessBuilder("bash", "-c", BOWLINE + script + "wait\n");

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.pastalab.fray.junit.junit5.FrayTestExtension;
 import org.pastalab.fray.junit.junit5.annotations.FrayTest;
 
-/** Races callers, replies and callbacks in a client whose timers never fire. */
+/// Races callers, replies and callbacks in a client whose timers never fire.
 @ExtendWith(FrayTestExtension.class)
 class RaftClientRaceTest {
   private static final class TimerlessClientEnvironment implements ClientEnvironment {
@@ -50,7 +50,7 @@ class RaftClientRaceTest {
     }
   }
 
-  /** Answers each request on a thread of its own. */
+  /// Answers each request on a thread of its own.
   private record Server(ClientTransport.Listener client) implements ClientTransport.Connection {
     @Override
     public boolean send(List<ClientRequest> batch) {

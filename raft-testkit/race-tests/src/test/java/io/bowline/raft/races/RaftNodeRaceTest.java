@@ -34,7 +34,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.pastalab.fray.junit.junit5.FrayTestExtension;
 import org.pastalab.fray.junit.junit5.annotations.FrayTest;
 
-/** Races writes, watches, a leader task and {@code close} on all stages of a sole voter. */
+/// Races writes, watches, a leader task and `close` on all stages of a sole voter.
 @ExtendWith(FrayTestExtension.class)
 class RaftNodeRaceTest {
   private static final String TOPIC = "sum";
@@ -93,11 +93,11 @@ class RaftNodeRaceTest {
 
   @FunctionalInterface
   private interface Scenario {
-    /** {@code taskEnded} completes when the node's leader task returns. */
+    /// `taskEnded` completes when the node's leader task returns.
     void run(RaftNode<Long, Long> leader, CompletableFuture<Boolean> taskEnded) throws Exception;
   }
 
-  /** Runs the scenario on a leader whose task is waiting for a sum that it never reaches. */
+  /// Runs the scenario on a leader whose task is waiting for a sum that it never reaches.
   private static void withLeader(Scenario scenario) throws Exception {
     CompletableFuture<Boolean> taskStarted = new CompletableFuture<>();
     CompletableFuture<Boolean> taskEnded = new CompletableFuture<>();

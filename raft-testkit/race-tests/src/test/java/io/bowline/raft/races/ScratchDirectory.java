@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** A directory for one schedule. JUnit's {@code @TempDir} would be shared by all of a test's. */
+/// A directory for one schedule. JUnit's `@TempDir` would be shared by all of a test's.
 public record ScratchDirectory(Path path) implements AutoCloseable {
   public static ScratchDirectory create() throws IOException {
     return new ScratchDirectory(Files.createTempDirectory("bowline-race"));

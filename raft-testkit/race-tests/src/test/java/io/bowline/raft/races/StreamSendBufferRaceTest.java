@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.pastalab.fray.junit.junit5.FrayTestExtension;
 import org.pastalab.fray.junit.junit5.annotations.FrayTest;
 
-/** Races the threads that fill a send buffer with the thread that drains it. */
+/// Races the threads that fill a send buffer with the thread that drains it.
 @ExtendWith(FrayTestExtension.class)
 class StreamSendBufferRaceTest {
   private static final class Stream implements StreamSendBuffer.Sink<String> {
@@ -22,7 +22,7 @@ class StreamSendBufferRaceTest {
     final Queue<String> sent = new ConcurrentLinkedQueue<>();
     volatile boolean ready;
 
-    /** Does what the network thread does when the socket becomes writable. */
+    /// Does what the network thread does when the socket becomes writable.
     void becomeReady() {
       ready = true;
       buffer.drain();

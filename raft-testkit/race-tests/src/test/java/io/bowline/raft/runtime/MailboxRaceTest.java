@@ -11,10 +11,10 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.pastalab.fray.junit.junit5.FrayTestExtension;
 import org.pastalab.fray.junit.junit5.annotations.FrayTest;
 
-/** Races the ways to wake a Raft stage: through its executor, and inline on the posting thread. */
+/// Races the ways to wake a Raft stage: through its executor, and inline on the posting thread.
 @ExtendWith(FrayTestExtension.class)
 class MailboxRaceTest {
-  /** Handles one item per iteration, so that a few items exceed the limit on inline iterations. */
+  /// Handles one item per iteration, so that a few items exceed the limit on inline iterations.
   private static final class Stage extends Actor {
     // Internal items bypass the limits, so the mailbox needs none.
     final Mailbox mailbox =
@@ -28,7 +28,7 @@ class MailboxRaceTest {
       this.scheduled = scheduled;
     }
 
-    /** Acts as a pool thread until no iteration is scheduled. */
+    /// Acts as a pool thread until no iteration is scheduled.
     void runScheduled() {
       for (Runnable task = scheduled.poll(); task != null; task = scheduled.poll()) {
         task.run();

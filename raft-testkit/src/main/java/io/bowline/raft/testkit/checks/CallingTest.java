@@ -2,11 +2,11 @@ package io.bowline.raft.testkit.checks;
 
 import java.lang.StackWalker.StackFrame;
 
-/** Finds the running test on the stack, because a property or a script has no lifecycle hook. */
+/// Finds the running test on the stack, because a property or a script has no lifecycle hook.
 public final class CallingTest {
   private CallingTest() {}
 
-  /** Returns the test's class and method, or the thread's outermost method if no test runs. */
+  /// Returns the test's class and method, or the thread's outermost method if no test runs.
   public static String name() {
     StackFrame test =
         StackWalker.getInstance()

@@ -1,11 +1,9 @@
-/**
- * Owns the checkers that verify the invariants of a simulation run. They observe the run without
- * changing it, and all run on the simulation thread. A slot is the zero-based number of a simulated
- * machine, and times are virtual nanoseconds.
- *
- * <p>Each subpackage has one subject; start with {@code safety} and {@code calls}. They are
- * internal to the testkit and may change in any release.
- */
+/// Owns the checkers that verify the invariants of a simulation run. They observe the run without
+/// changing it, and all run on the simulation thread. A slot is the zero-based number of a
+/// simulated machine, and times are virtual nanoseconds.
+///
+/// Each subpackage has one subject; start with `safety` and `calls`. They are internal to the
+/// testkit and may change in any release.
 @NullMarked
 package io.bowline.raft.testkit.checks;
 

@@ -17,11 +17,9 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntPredicate;
 
-/**
- * The operator of a cluster under autopilot. It bootstraps the group, edits the list of hosts,
- * scales the pods and wipes their volumes. Like an orchestrator, it knows only which pods are
- * ready, and never requests a membership change.
- */
+/// The operator of a cluster under autopilot. It bootstraps the group, edits the list of hosts,
+/// scales the pods and wipes their volumes. Like an orchestrator, it knows only which pods are
+/// ready, and never requests a membership change.
 public final class AutopilotOperator {
   private static final long SECOND = 1_000_000_000L;
 
@@ -32,15 +30,15 @@ public final class AutopilotOperator {
   private final int featureLevel;
   private final Duration dropAfter;
 
-  /** The list that each machine would read now. */
+  /// The list that each machine would read now.
   private final List<Set<NodeId>> lists;
 
-  /** The pods that have not been ready since they were wiped. They are never scaled away. */
+  /// The pods that have not been ready since they were wiped. They are never scaled away.
   private final Set<Integer> wiped = new TreeSet<>();
 
   private Set<NodeId> latest = new TreeSet<>();
 
-  /** The latest call for a bootstrap. It never completes if its process dies. */
+  /// The latest call for a bootstrap. It never completes if its process dies.
   private CompletableFuture<?> call = CompletableFuture.completedFuture("");
 
   private int callStartCount;
@@ -65,7 +63,7 @@ public final class AutopilotOperator {
     bootstrapUntilFormed();
   }
 
-  /** Returns the machine's configuration, which is the same at every start. */
+  /// Returns the machine's configuration, which is the same at every start.
   AutopilotConfig config(int slot) {
     return AutopilotConfig.polling(
             () -> {
@@ -76,7 +74,7 @@ public final class AutopilotOperator {
         .withDropAfter(dropAfter);
   }
 
-  /** Returns the list that the operator wrote last. */
+  /// Returns the list that the operator wrote last.
   public Set<NodeId> list() {
     return latest;
   }
@@ -92,7 +90,7 @@ public final class AutopilotOperator {
     }
   }
 
-  /** Calls for a bootstrap on the machine, if its node runs. The call lasts at most a second. */
+  /// Calls for a bootstrap on the machine, if its node runs. The call lasts at most a second.
   public void bootstrap(int slot) {
     RaftNode<?, ?> node = cluster.node(slot).node();
     Duration timeout = Duration.ofNanos(random.logUniform(SECOND / 100, SECOND));
@@ -105,7 +103,7 @@ public final class AutopilotOperator {
     return call.isDone();
   }
 
-  /** Writes a list, once the group has formed. It reaches each host that it does not miss later. */
+  /// Writes a list, once the group has formed. It reaches each host that it does not miss later.
   public void editList(Set<NodeId> hosts, Set<NodeId> missed, Prng delays) {
     if (hosts.size() < 3 || !cluster.protocol().bootstrap().isComplete()) {
       return;
@@ -123,12 +121,12 @@ public final class AutopilotOperator {
     }
   }
 
-  /** Gives every host the latest list now. */
+  /// Gives every host the latest list now.
   public void deliverList() {
     Collections.fill(lists, latest);
   }
 
-  /** Starts the selected pods, and stops the others. */
+  /// Starts the selected pods, and stops the others.
   public void scale(IntPredicate runs) {
     for (SimulatedNode node : cluster.nodes()) {
       boolean wasScaledAway = node.isRetired();
@@ -144,7 +142,7 @@ public final class AutopilotOperator {
     }
   }
 
-  /** Returns whether a disruption budget would allow an eviction, because every pod is ready. */
+  /// Returns whether a disruption budget would allow an eviction, because every pod is ready.
   public boolean mayEvict() {
     return cluster.nodes().stream().allMatch(node -> node.isRetired() || node.isReady());
   }
@@ -156,7 +154,7 @@ public final class AutopilotOperator {
     }
   }
 
-  /** Restarts a ready pod on an empty volume. */
+  /// Restarts a ready pod on an empty volume.
   public void wipe(int slot) {
     if (cluster.node(slot).isRetired() || cluster.isHealed()) {
       return;

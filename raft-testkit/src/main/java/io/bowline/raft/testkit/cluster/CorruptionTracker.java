@@ -21,30 +21,27 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Flips bits on one machine's disk, and follows the host while it repairs them or rebuilds from its
- * peers. The disk counts as intact again after a clean scrub pass, or once its files are set aside.
- *
- * <ul>
- *   <li>{@code NO_FALSE_CORRUPTION}: an intact directory is neither repaired nor rebuilt, unless
- *       its reads have failed for so long that they look like a bad sector.
- *   <li>{@code REBUILD_HAS_QUORUM}: files are set aside only after a leader has heard from a quorum
- *       of the other hosts.
- *   <li>{@code REBUILD_KEEPS_FILES}: a rebuild ends only after the old replica's removal commits.
- * </ul>
- */
+/// Flips bits on one machine's disk, and follows the host while it repairs them or rebuilds from
+/// its peers. The disk counts as intact again after a clean scrub pass, or once its files are set
+/// aside.
+///
+/// - `NO_FALSE_CORRUPTION`: an intact directory is neither repaired nor rebuilt, unless its reads
+///   have failed for so long that they look like a bad sector.
+/// - `REBUILD_HAS_QUORUM`: files are set aside only after a leader has heard from a quorum of the
+///   other hosts.
+/// - `REBUILD_KEEPS_FILES`: a rebuild ends only after the old replica's removal commits.
 public final class CorruptionTracker {
   private static final Path SET_ASIDE = Names.DIRECTORY.resolve("set-aside");
   private static final long SECOND = 1_000_000_000L;
   private static final long NEVER = Long.MAX_VALUE;
 
-  /** The library leaves a directory to the operator after this many rebuilds. */
+  /// The library leaves a directory to the operator after this many rebuilds.
   private static final int MAX_REBUILDS = 3;
 
-  /** The scrubber repairs a file whose reads have failed for 10 s, on a clock that may be fast. */
+  /// The scrubber repairs a file whose reads have failed for 10 s, on a clock that may be fast.
   private static final long BAD_SECTOR_NANOS = 9 * SECOND;
 
-  /** A leader's confirmation counts for 10 s, on a clock that may be slow. */
+  /// A leader's confirmation counts for 10 s, on a clock that may be slow.
   private static final long MAX_CONFIRMATION_AGE_NANOS = 11 * SECOND;
 
   private final Cluster cluster;
@@ -56,13 +53,13 @@ public final class CorruptionTracker {
   private final Prng random;
   private final boolean sparesIdentity;
 
-  /** The bits flipped since the disk was last known to be intact. */
+  /// The bits flipped since the disk was last known to be intact.
   private final List<Flip> flips = new ArrayList<>();
 
-  /** When each follower last answered a heartbeat of this machine. */
+  /// When each follower last answered a heartbeat of this machine.
   private final long[] answeredAt;
 
-  /** The replica that the latest rebuild replaces, or null if there has been no rebuild. */
+  /// The replica that the latest rebuild replaces, or null if there has been no rebuild.
   private @Nullable Peer lost;
 
   private double interruptionRate;
@@ -74,7 +71,7 @@ public final class CorruptionTracker {
   private long firstFailureAt = NEVER;
   private boolean isRepairing;
 
-  /** The number of scrub passes that proves the disk intact, if none of them finds a problem. */
+  /// The number of scrub passes that proves the disk intact, if none of them finds a problem.
   private long cleanAtPass = NEVER;
 
   CorruptionTracker(Cluster cluster, SimulatedNode machine, Prng random) {
@@ -93,18 +90,16 @@ public final class CorruptionTracker {
     }
   }
 
-  /** Returns whether the disk is intact and no rebuild is unfinished. */
+  /// Returns whether the disk is intact and no rebuild is unfinished.
   public boolean isHealthy() {
     return flips.isEmpty()
         && (lost == null
             || !(hasJournal(".moving") || hasJournal(".creating") || hasJournal(".replacing")));
   }
 
-  /**
-   * Flips bits if every group can afford to lose this machine's replica.
-   *
-   * @param badSector whether the chosen bytes become unreadable instead, until the process ends
-   */
+  /// Flips bits if every group can afford to lose this machine's replica.
+  ///
+  /// @param badSector whether the chosen bytes become unreadable instead, until the process ends
   public void corruptIfTolerable(int count, boolean badSector, Prng order) {
     if (isTolerable() && corrupt(count, badSector, order) && !protocol.isCorrupted(slot)) {
       protocol.markCorrupted(slot);
@@ -126,11 +121,9 @@ public final class CorruptionTracker {
         && (protocol.isCorrupted(slot) || protocol.corruptionBudget().mayCorrupt(slot));
   }
 
-  /**
-   * Flips bits without excusing the node from any check, so it must repair them while it runs.
-   *
-   * @return whether the directory had anything to corrupt
-   */
+  /// Flips bits without excusing the node from any check, so it must repair them while it runs.
+  ///
+  /// @return whether the directory had anything to corrupt
   public boolean corrupt(int count, boolean badSector, Prng order) {
     if (disk.list(SET_ASIDE).stream().anyMatch(name -> name.startsWith(MAX_REBUILDS + "."))) {
       return false;
@@ -154,7 +147,7 @@ public final class CorruptionTracker {
     return flips.size() > before;
   }
 
-  /** Sets the probability of a crash at one of the next disk operations of a repair or rebuild. */
+  /// Sets the probability of a crash at one of the next disk operations of a repair or rebuild.
   public void setInterruptionRate(double rate) {
     interruptionRate = rate;
   }
@@ -181,7 +174,7 @@ public final class CorruptionTracker {
     answeredAt[follower] = simulation.now();
   }
 
-  /** Makes the checks start afresh if a rebuild has created the replica that is being opened. */
+  /// Makes the checks start afresh if a rebuild has created the replica that is being opened.
   void onOpening(Incarnation replica) {
     Peer known = protocol.bootstrap().replica(slot);
     if (lost != null && lost.equals(known) && !lost.incarnation().equals(replica)) {
@@ -241,7 +234,7 @@ public final class CorruptionTracker {
     }
   }
 
-  /** Follows a rebuild by the names that its journal takes (docs/design/formats.md). */
+  /// Follows a rebuild by the names that its journal takes (docs/design/formats.md).
   private void followJournal(Path renamedTo) {
     if (!SET_ASIDE.equals(renamedTo.getParent())) {
       return;

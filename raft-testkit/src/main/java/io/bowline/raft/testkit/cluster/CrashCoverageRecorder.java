@@ -3,10 +3,8 @@ package io.bowline.raft.testkit.cluster;
 import io.bowline.raft.testkit.checks.coverage.NodeCoverage;
 import io.bowline.raft.testkit.engine.Marks;
 
-/**
- * Counts rare combinations of crashes, such as the loss of a quorum, for the simulator's coverage
- * report.
- */
+/// Counts rare combinations of crashes, such as the loss of a quorum, for the simulator's coverage
+/// report.
 public final class CrashCoverageRecorder {
   private final Cluster cluster;
   private long diskOperationCrashes;
@@ -15,7 +13,7 @@ public final class CrashCoverageRecorder {
     this.cluster = cluster;
   }
 
-  /** Records the end of a node's process and whether a quorum is still running. */
+  /// Records the end of a node's process and whether a quorum is still running.
   void nodeDied(int slot) {
     Marks marks = cluster.simulation().marks();
     if (cluster.leaderSlot() == slot) {
@@ -36,12 +34,12 @@ public final class CrashCoverageRecorder {
     diskOperationCrashes++;
   }
 
-  /** Returns how many processes crashed during a disk operation. */
+  /// Returns how many processes crashed during a disk operation.
   public long diskOperationCrashes() {
     return diskOperationCrashes;
   }
 
-  /** Records the crash of a client process. */
+  /// Records the crash of a client process.
   public void clientDied() {
     Marks marks = cluster.simulation().marks();
     marks.clientDiedAt = cluster.simulation().now();

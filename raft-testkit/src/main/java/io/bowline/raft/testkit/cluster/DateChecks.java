@@ -8,18 +8,14 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 
-/**
- * Compares the date of each command with the true date (protocol.md rule 46).
- *
- * <ul>
- *   <li>{@code DATE_NOT_AHEAD}: it is never ahead, so no timer for an instant fires early.
- *   <li>{@code DATE_NOT_STALE}: it is no earlier than the election of the command's leader.
- *   <li>{@code DATE_FIRST}: a command has none only if its leader has waited for one.
- *   <li>{@code DATE_AGREES}: from ten seconds after the faults, it is known and does not lag.
- * </ul>
- */
+/// Compares the date of each command with the true date (protocol.md rule 46).
+///
+/// - `DATE_NOT_AHEAD`: it is never ahead, so no timer for an instant fires early.
+/// - `DATE_NOT_STALE`: it is no earlier than the election of the command's leader.
+/// - `DATE_FIRST`: a command has none only if its leader has waited for one.
+/// - `DATE_AGREES`: from ten seconds after the faults, it is known and does not lag.
 public final class DateChecks {
-  /** How long the date may take to follow the clocks. */
+  /// How long the date may take to follow the clocks.
   public static final long CONVERGENCE_NANOS = 10_000_000_000L;
 
   private static final long TOLERANCE_MILLIS = 2_000;
@@ -29,7 +25,7 @@ public final class DateChecks {
   private final Simulation simulation;
   private final WallClocks clocks;
 
-  /** The first request for a vote in each term, which precedes the election of its leader. */
+  /// The first request for a vote in each term, which precedes the election of its leader.
   private final Map<Long, Long> candidacies = new HashMap<>();
 
   public DateChecks(Cluster cluster, WallClocks clocks) {
@@ -45,7 +41,7 @@ public final class DateChecks {
         });
   }
 
-  /** Checks the last command of the reference log, which the first node has just applied. */
+  /// Checks the last command of the reference log, which the first node has just applied.
   void onFirstApplied(long requestedAt) {
     long index = cluster.referenceLog().lastIndex();
     Long candidacy = candidacies.get(cluster.referenceLog().clock().term());
@@ -91,7 +87,7 @@ public final class DateChecks {
         .reduce(0, Math::max);
   }
 
-  /** A sole voter trusts its clock, even a wrong one. */
+  /// A sole voter trusts its clock, even a wrong one.
   private boolean hadSoleVoter() {
     return cluster.protocol().members().history().stream()
         .anyMatch(one -> ReferenceQuorum.incoming(one.membership()).size() == 1);

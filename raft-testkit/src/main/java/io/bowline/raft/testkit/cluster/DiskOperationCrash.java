@@ -6,7 +6,7 @@ import io.bowline.raft.testkit.disk.SnapshotStep;
 import io.bowline.raft.testkit.engine.Marks;
 import org.jspecify.annotations.Nullable;
 
-/** Crashes a process at a chosen disk modification, which may occur during recovery. */
+/// Crashes a process at a chosen disk modification, which may occur during recovery.
 public final class DiskOperationCrash {
   private final Cluster cluster;
   private final SimulatedNode machine;
@@ -23,24 +23,19 @@ public final class DiskOperationCrash {
     this.machine = machine;
   }
 
-  /**
-   * Schedules a crash of the running process, or of the next one if the node is down.
-   *
-   * @param changesLeft the disk modification at which to crash, counting from 1
-   * @param survives for a power cut, the probability that each unsynced sector survives; {@link
-   *     Double#NaN} for a process crash
-   */
+  /// Schedules a crash of the running process, or of the next one if the node is down.
+  ///
+  /// @param changesLeft the disk modification at which to crash, counting from 1
+  /// @param survives for a power cut, the probability that each unsynced sector survives;
+  ///   [Double#NaN] for a process crash
   public void arm(int changesLeft, double survives) {
     changes = changesLeft;
     survival = survives;
     installTriggers();
   }
 
-  /**
-   * Runs {@code then} in the middle of the given step of snapshot handling, just before the step's
-   * disk modification number {@code changesLeft}. The action stays pending across restarts of the
-   * node.
-   */
+  /// Runs `then` in the middle of the given step of snapshot handling, just before the step's disk
+  /// modification number `changesLeft`. The action stays pending across restarts of the node.
   public void atSnapshotStep(SnapshotStep awaited, int changesLeft, Runnable then) {
     step = awaited;
     changesOfStep = changesLeft;
@@ -48,10 +43,8 @@ public final class DiskOperationCrash {
     installTriggers();
   }
 
-  /**
-   * Returns whether the scheduled fault can occur only after a leader starts to send this node a
-   * snapshot.
-   */
+  /// Returns whether the scheduled fault can occur only after a leader starts to send this node a
+  /// snapshot.
   public boolean awaitsTransfer() {
     return step != null && step.requiresTransfer();
   }
@@ -63,7 +56,7 @@ public final class DiskOperationCrash {
     }
   }
 
-  /** Applies any scheduled fault that has not yet occurred to the node's newly started process. */
+  /// Applies any scheduled fault that has not yet occurred to the node's newly started process.
   void started(NodeProcess fresh) {
     process = fresh;
     installTriggers();
@@ -98,7 +91,7 @@ public final class DiskOperationCrash {
     }
   }
 
-  /** Cancels the pending crash and snapshot action. */
+  /// Cancels the pending crash and snapshot action.
   void disarm() {
     changes = 0;
     step = null;

@@ -19,14 +19,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The fakes of the systems that a service calls in one run, and the faults between them and the
- * service's functions. All nodes and both versions of an upgrade share the fakes.
- *
- * <p>With faults, an attempt may start late, even after its timeout, so that its result follows
- * that of a later attempt. It may also fail before it reaches the fake, lose its result, or be
- * repeated at once.
- */
+/// The fakes of the systems that a service calls in one run, and the faults between them and the
+/// service's functions. All nodes and both versions of an upgrade share the fakes.
+///
+/// With faults, an attempt may start late, even after its timeout, so that its result follows that
+/// of a later attempt. It may also fail before it reaches the fake, lose its result, or be repeated
+/// at once.
 public final class ExternalCalls {
   private static final long SECOND = 1_000_000_000L;
 
@@ -36,7 +34,7 @@ public final class ExternalCalls {
   private final List<Runnable> checks = new ArrayList<>();
   private boolean injectsFaults;
 
-  /** By call table, the last failure of the service's own function. */
+  /// By call table, the last failure of the service's own function.
   private final Map<String, Exception> lastFailures = new TreeMap<>();
 
   ExternalCalls(Simulation simulation, Served<?, ?> service) {
@@ -69,12 +67,12 @@ public final class ExternalCalls {
     }
   }
 
-  /** Returns the names of a state machine's call tables. */
+  /// Returns the names of a state machine's call tables.
   private static Set<String> tablesOf(Object stateMachine) {
     return stateMachine instanceof CallStore store ? store.callTables() : Set.of();
   }
 
-  /** Returns the functions that a node with this state machine needs. */
+  /// Returns the functions that a node with this state machine needs.
   List<CallPerformer<?, ?>> performersFor(Object stateMachine) {
     return tablesOf(stateMachine).stream().<CallPerformer<?, ?>>map(performers::get).toList();
   }
@@ -87,7 +85,7 @@ public final class ExternalCalls {
     injectsFaults = injects;
   }
 
-  /** Draws the time until an attempt reaches its function. */
+  /// Draws the time until an attempt reaches its function.
   long nextDelayNanos() {
     return injectsFaults && random.chance(0.1)
         ? random.logUniform(SECOND / 10, 60 * SECOND)
@@ -121,7 +119,7 @@ public final class ExternalCalls {
     }
   }
 
-  /** Runs the fakes' own checks. */
+  /// Runs the fakes' own checks.
   public void checkFakes() {
     try {
       checks.forEach(Runnable::run);
@@ -130,7 +128,7 @@ public final class ExternalCalls {
     }
   }
 
-  /** Returns the failure of a run in which a call stays pending in these state machines. */
+  /// Returns the failure of a run in which a call stays pending in these state machines.
   public SimulationFailure stuck(List<?> replicas) {
     String problem = "a call stays pending after the faults have ended";
     if (!replicas.isEmpty() && replicas.getFirst() instanceof CallStore store) {

@@ -21,11 +21,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Calls one node's API while no faults are injected. It makes direct calls and calls from
- * callbacks, proposes large commands, and proposes and retries commands in a session. It also runs
- * on followers, whose refusals must name the leader.
- */
+/// Calls one node's API while no faults are injected. It makes direct calls and calls from
+/// callbacks, proposes large commands, and proposes and retries commands in a session. It also runs
+/// on followers, whose refusals must name the leader.
 final class FaultFreePhaseWorkload<C, R> {
   private static final int ROUNDS_PER_TIMEOUT = 4;
   private static final long MAX_PADDING_BYTES = 256 << 10;
@@ -42,11 +40,9 @@ final class FaultFreePhaseWorkload<C, R> {
   private final int largeBytes;
   private @Nullable RaftSession<C, R> session;
 
-  /**
-   * Creates the workload for one node process.
-   *
-   * @param settings used to size large commands so that they exceed one batch
-   */
+  /// Creates the workload for one node process.
+  ///
+  /// @param settings used to size large commands so that they exceed one batch
   FaultFreePhaseWorkload(
       Cluster cluster,
       ServiceRunContext<C, R> service,
@@ -72,15 +68,13 @@ final class FaultFreePhaseWorkload<C, R> {
         largeCommandsFit ? (int) Math.min(MAX_PADDING_BYTES, 2 * settings.maxBatchBytes()) : 0;
   }
 
-  /**
-   * Starts the workload with a new session, because the previous phase's session may have expired.
-   */
+  /// Starts the workload with a new session, because the previous phase's session may have expired.
   void startPhase() {
     session = null;
     scheduleRound();
   }
 
-  /** Schedules rounds of calls until the fault-free phase ends. */
+  /// Schedules rounds of calls until the fault-free phase ends.
   private void scheduleRound() {
     simulation.at(
         simulation.now() + random.nextLong(pauseNanos),
@@ -180,9 +174,7 @@ final class FaultFreePhaseWorkload<C, R> {
             });
   }
 
-  /**
-   * Proposes a command in a session and repeats it after it commits. Both replies must be equal.
-   */
+  /// Proposes a command in a session and repeats it after it commits. Both replies must be equal.
   private void proposeInSession(RaftSession<C, R> in) {
     long sequence = in.nextSequence();
     List<@Nullable RecordedCall<C>> first = new ArrayList<>();
@@ -198,10 +190,8 @@ final class FaultFreePhaseWorkload<C, R> {
     }
   }
 
-  /**
-   * If the command gets no reply, tells the session to forget its sequence number, because this
-   * workload will not retry it.
-   */
+  /// If the command gets no reply, tells the session to forget its sequence number, because this
+  /// workload will not retry it.
   private CompletableFuture<Outcome<R>> forgetOnFailure(
       RaftSession<C, R> in, long sequence, CompletableFuture<Outcome<R>> asked) {
     return asked.whenComplete((outcome, _) -> {

@@ -20,14 +20,12 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Controls the intervals of a run that have no faults, in which stricter checks apply.
- *
- * <p>A {@code CalmFault} undoes the active faults and suppresses new ones. Once the nodes have
- * followed one leader and kept up with it for an election timeout, the phase becomes active and
- * listeners are notified. A leadership transfer or an overflow of a small receive buffer
- * deactivates it until the nodes settle again.
- */
+/// Controls the intervals of a run that have no faults, in which stricter checks apply.
+///
+/// A `CalmFault` undoes the active faults and suppresses new ones. Once the nodes have followed one
+/// leader and kept up with it for an election timeout, the phase becomes active and listeners are
+/// notified. A leadership transfer or an overflow of a small receive buffer deactivates it until
+/// the nodes settle again.
 public final class FaultFreePhases {
   private static final long POLL_NANOS = 50_000_000L;
 
@@ -37,10 +35,8 @@ public final class FaultFreePhases {
   private final List<Runnable> deferredFaults = new ArrayList<>();
   private final long maxElectionTimeout;
 
-  /**
-   * The nodes that the current phase does not check, because they were not healthy members when it
-   * began.
-   */
+  /// The nodes that the current phase does not check, because they were not healthy members when it
+  /// began.
   private final Set<Integer> excludedSlots = new TreeSet<>();
 
   private @Nullable NetworkSettings network;
@@ -58,15 +54,13 @@ public final class FaultFreePhases {
         settings.nodes().stream().mapToLong(NodeSettings::electionTimeoutNanos).max().orElse(0);
   }
 
-  /** Returns the largest election timeout of any node. */
+  /// Returns the largest election timeout of any node.
   public long maxElectionTimeoutNanos() {
     return maxElectionTimeout;
   }
 
-  /**
-   * Checks that a leader had a valid reason to step down. A leader with a corrupt disk may halt at
-   * any time; the fault-free checks then pause until the other nodes follow a new leader.
-   */
+  /// Checks that a leader had a valid reason to step down. A leader with a corrupt disk may halt at
+  /// any time; the fault-free checks then pause until the other nodes follow a new leader.
   public void leadershipLost(int slot, long term) {
     listeners.forEach(listener -> listener.onLeadershipLost(slot, term));
     if (active && cluster.protocol().isCorrupted(slot)) {
@@ -79,38 +73,31 @@ public final class FaultFreePhases {
     listeners.add(listener);
   }
 
-  /**
-   * Returns whether fault injection is suspended, even if the nodes have not yet agreed on a leader
-   * and caught up.
-   */
+  /// Returns whether fault injection is suspended, even if the nodes have not yet agreed on a
+  /// leader and caught up.
   public boolean faultsSuppressed() {
     return suppressed;
   }
 
-  /**
-   * Returns whether all participating nodes, disks and clocks have run normally for {@code nanos},
-   * so that earlier faults no longer excuse a failure.
-   */
+  /// Returns whether all participating nodes, disks and clocks have run normally for `nanos`, so
+  /// that earlier faults no longer excuse a failure.
   public boolean isUndisruptedFor(long nanos) {
     return suppressed && (active || simulation.now() - disruptedAt > nanos);
   }
 
-  /**
-   * Returns the time since which all nodes have followed one leader. Valid only in an active phase.
-   */
+  /// Returns the time since which all nodes have followed one leader. Valid only in an active
+  /// phase.
   public long settledSince() {
     return settledSince;
   }
 
-  /**
-   * Returns whether the stricter checks apply: fault injection is suspended, and the nodes have
-   * agreed on a leader and caught up.
-   */
+  /// Returns whether the stricter checks apply: fault injection is suspended, and the nodes have
+  /// agreed on a leader and caught up.
   public boolean isActive() {
     return active;
   }
 
-  /** Injects a fault now, or defers it until faults are no longer suppressed. */
+  /// Injects a fault now, or defers it until faults are no longer suppressed.
   public void injectOrDefer(Runnable injection) {
     if (suppressed) {
       deferredFaults.add(injection);
@@ -119,7 +106,7 @@ public final class FaultFreePhases {
     }
   }
 
-  /** Undoes the active faults and suppresses new ones until {@link #end}. */
+  /// Undoes the active faults and suppresses new ones until [#end].
   public void begin() {
     if (suppressed || cluster.isHealed()) {
       return;
@@ -137,7 +124,7 @@ public final class FaultFreePhases {
     pollUntilSettled(phase);
   }
 
-  /** Ends the phase and injects the deferred faults. */
+  /// Ends the phase and injects the deferred faults.
   public void end() {
     if (!suppressed) {
       return;
@@ -155,20 +142,16 @@ public final class FaultFreePhases {
     due.forEach(Runnable::run);
   }
 
-  /**
-   * Suspends the fault-free checks after a leadership transfer, until the nodes again follow one
-   * leader and have caught up. A separate check verifies that the transfer had a valid reason.
-   */
+  /// Suspends the fault-free checks after a leadership transfer, until the nodes again follow one
+  /// leader and have caught up. A separate check verifies that the transfer had a valid reason.
   void onLeadershipTransfer() {
     simulation.marks().hitIf(active, LeadershipTransferCoverage.YIELDED_IN_CALM);
     unsettle();
   }
 
-  /**
-   * Suspends the fault-free checks if the node's receive buffer is too small for a peer's send
-   * window. Such a node drops entries without any fault, and the leader needs three heartbeats to
-   * notice the loss. A drop by any other node excuses nothing.
-   */
+  /// Suspends the fault-free checks if the node's receive buffer is too small for a peer's send
+  /// window. Such a node drops entries without any fault, and the leader needs three heartbeats to
+  /// notice the loss. A drop by any other node excuses nothing.
   public void onMessageDropped(int slot) {
     long bufferBytes = cluster.node(slot).settings().maxReceivedBytes();
     // The last batch may exceed the window, by up to the window's size.
@@ -210,11 +193,9 @@ public final class FaultFreePhases {
     }
   }
 
-  /**
-   * Returns whether the fault-free checks apply to a node. Its disk must be intact, and it must be
-   * in the committed membership or still able to become an initial member. A node added during the
-   * fault-free phase is excluded, because it may still be catching up.
-   */
+  /// Returns whether the fault-free checks apply to a node. Its disk must be intact, and it must be
+  /// in the committed membership or still able to become an initial member. A node added during the
+  /// fault-free phase is excluded, because it may still be catching up.
   public boolean participates(int slot) {
     return !cluster.protocol().isCorrupted(slot)
         && !cluster.protocol().bootstrap().isNonMember(slot)
@@ -235,12 +216,10 @@ public final class FaultFreePhases {
         && !node.pauses().isActive();
   }
 
-  /**
-   * Returns whether the cluster has recovered from earlier faults. The leader (even if its disk is
-   * corrupt) and all healthy members must be running, agree on the leader and have applied the
-   * committed entries. No other process may be paused either, because a client could be waiting for
-   * it.
-   */
+  /// Returns whether the cluster has recovered from earlier faults. The leader (even if its disk is
+  /// corrupt) and all healthy members must be running, agree on the leader and have applied the
+  /// committed entries. No other process may be paused either, because a client could be waiting
+  /// for it.
   private boolean isSettled() {
     int leader = cluster.leaderSlot();
     if (leader < 0
@@ -262,16 +241,14 @@ public final class FaultFreePhases {
     return true;
   }
 
-  /** A replica with a corrupt database may keep up with the log, yet refuse all reads. */
+  /// A replica with a corrupt database may keep up with the log, yet refuse all reads.
   private boolean hasUnreadableDatabase(SimulatedNode node) {
     SimulatedDatabase<?, ?> database = cluster.service().database(node.slot());
     return database != null && database.failsQueries();
   }
 
-  /**
-   * Returns whether the leader has committed an entry of its own term. It serves no calls until
-   * then (Raft paper, section 8).
-   */
+  /// Returns whether the leader has committed an entry of its own term. It serves no calls until
+  /// then (Raft paper, section 8).
   private boolean hasCommitted(int leader) {
     LogTermModel log = cluster.protocol().node(leader).durable().log();
     // Look no further than the end of the leader's stored log, because followers can commit an
@@ -280,10 +257,8 @@ public final class FaultFreePhases {
     return log.contains(committed, log.lastTerm());
   }
 
-  /**
-   * Returns whether a node's own log removes it from the voters. Such a leader steps down when the
-   * change commits (Raft paper, section 6).
-   */
+  /// Returns whether a node's own log removes it from the voters. Such a leader steps down when the
+  /// change commits (Raft paper, section 6).
   public boolean isLeavingVoters(int slot) {
     Membership members = cluster.protocol().node(slot).effectiveMembership();
     Member self = members == null ? null : members.member(cluster.id(slot));

@@ -3,16 +3,14 @@ package io.bowline.raft.testkit.cluster;
 import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 
-/**
- * A fault that a node keeps until the end of a run, after all faults on the other nodes have been
- * repaired.
- */
+/// A fault that a node keeps until the end of a run, after all faults on the other nodes have been
+/// repaired.
 enum LastingFault {
   CRASHED,
   INBOUND_BLOCKED,
   OUTBOUND_BLOCKED,
   ISOLATED,
-  /** The disk stays full, but the node can still communicate. */
+  /// The disk stays full, but the node can still communicate.
   DISK_IS_FULL,
   DISK_STALLED;
 

@@ -25,12 +25,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Requests leadership transfers and checks that each outcome is timely and accurate. */
+/// Requests leadership transfers and checks that each outcome is timely and accurate.
 public final class LeadershipTransferOperator implements SimulatedNetwork.Observer {
   private static final long POLL_NANOS = 150_000_000L;
   private static final long GRACE_NANOS = 250_000_000L;
 
-  /** One transfer request to one node process. */
+  /// One transfer request to one node process.
   public final class Transfer {
     private final SimulatedNode machine;
     private final ProcessLifetime life;
@@ -49,14 +49,14 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
       this.timeoutNowCountBefore = timeoutNowCount();
     }
 
-    /** Returns how many TimeoutNow messages the node has sent to the transfer's target. */
+    /// Returns how many TimeoutNow messages the node has sent to the transfer's target.
     private int timeoutNowCount() {
       return to != null && cluster.has(to)
           ? checks.timeoutNowCount(machine.slot(), cluster.slot(to))
           : 0;
     }
 
-    /** Returns the outcome, or null if it is pending or the node crashed first. */
+    /// Returns the outcome, or null if it is pending or the node crashed first.
     public @Nullable TransferOutcome outcome() {
       return outcome;
     }
@@ -82,7 +82,7 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
   private final LeadershipTransferChecks checks;
   private final List<Transfer> open = new ArrayList<>();
 
-  /** For each node, the latest term in which it released its lease. */
+  /// For each node, the latest term in which it released its lease.
   private final long[] releasedIn;
 
   LeadershipTransferOperator(Cluster cluster, ConfiguredNodeLimits[] bounds) {
@@ -94,10 +94,8 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
             simulation, cluster.protocol(), bounds, this::hasTransferReason);
   }
 
-  /**
-   * Asks a node to transfer leadership to {@code to}, or to the best voter if that is null. Returns
-   * null if the node is down.
-   */
+  /// Asks a node to transfer leadership to `to`, or to the best voter if that is null. Returns null
+  /// if the node is down.
   public @Nullable Transfer request(int slot, @Nullable NodeId to) {
     SimulatedNode machine = cluster.node(slot);
     RaftNode<?, ?> node = machine.node();
@@ -124,17 +122,17 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
     return transfer;
   }
 
-  /** Returns whether no transfer request is pending. */
+  /// Returns whether no transfer request is pending.
   boolean isIdle() {
     return open.stream().allMatch(Transfer::isEnded);
   }
 
-  /** Returns whether a node in one of the slots has recently declined leadership. */
+  /// Returns whether a node in one of the slots has recently declined leadership.
   public boolean anyDeclinesLeadership(List<Integer> slots) {
     return slots.stream().anyMatch(checks::declinesLeadership);
   }
 
-  /** Returns whether a voter in one of the slots has a higher priority than the leader. */
+  /// Returns whether a voter in one of the slots has a higher priority than the leader.
   public boolean leaderWouldYieldTo(List<Integer> slots) {
     Membership members = cluster.protocol().members().committed();
     int leader = cluster.leaderSlot();
@@ -144,11 +142,9 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
             members, leader, voter -> isOneOf(slots, voter));
   }
 
-  /**
-   * Whether the voter runs on one of the given machines. The data directory ID must match as well
-   * as the node ID, because a voter that lost its disk may have been succeeded on the same machine
-   * by a learner with the same node ID.
-   */
+  /// Whether the voter runs on one of the given machines. The data directory ID must match as well
+  /// as the node ID, because a voter that lost its disk may have been succeeded on the same machine
+  /// by a learner with the same node ID.
   private boolean isOneOf(List<Integer> slots, Member voter) {
     return slots.contains(cluster.slot(voter.id()))
         && cluster.protocol().bootstrap().replicaExists(voter);
@@ -165,10 +161,8 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
         || open.stream().anyMatch(transfer -> transfer.machine == machine && !transfer.isEnded());
   }
 
-  /**
-   * Whether the node's latest snapshot failed. Only a copy of a database is marked as a peer's. A
-   * status request would change the run and end too late.
-   */
+  /// Whether the node's latest snapshot failed. Only a copy of a database is marked as a peer's. A
+  /// status request would change the run and end too late.
   private static boolean hasFailedSnapshot(@Nullable RaftNode<?, ?> node) {
     return node != null
         && EnvironmentInjector.failuresOf(node).current().stream()
@@ -208,10 +202,8 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
     }
   }
 
-  /**
-   * Polls a transfer, which must end within an election timeout plus an allowance for clock drift
-   * and scheduling.
-   */
+  /// Polls a transfer, which must end within an election timeout plus an allowance for clock drift
+  /// and scheduling.
   private void checkDeadline(Transfer transfer) {
     if (transfer.isEnded()) {
       open.remove(transfer);
@@ -279,10 +271,8 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
     };
   }
 
-  /**
-   * Returns whether {@code id} was not a voter in some membership that the node may have used since
-   * the given time.
-   */
+  /// Returns whether `id` was not a voter in some membership that the node may have used since the
+  /// given time.
   private boolean wasNoVoter(int slot, NodeId id, long since) {
     List<Membership> all = new ArrayList<>(cluster.protocol().members().since(since));
     Optional.ofNullable(cluster.node(slot).checks().effectiveMembership()).ifPresent(all::add);

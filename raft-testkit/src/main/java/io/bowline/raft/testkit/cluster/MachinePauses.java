@@ -6,7 +6,7 @@ import io.bowline.raft.testkit.engine.Marks;
 import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
 
-/** Injects and tracks the process pauses and disk stalls of one machine. */
+/// Injects and tracks the process pauses and disk stalls of one machine.
 public final class MachinePauses {
   private final Cluster cluster;
   private final Simulation simulation;
@@ -25,18 +25,18 @@ public final class MachinePauses {
     return pausedUntil;
   }
 
-  /** Returns whether the process is paused, the clock is stopped or the disk is stalled. */
+  /// Returns whether the process is paused, the clock is stopped or the disk is stalled.
   public boolean isActive() {
     long now = simulation.now();
     return pausedUntil > now || machine.clock().standsUntil() > now || isStalled();
   }
 
-  /** Returns whether fsyncs are currently stalled. */
+  /// Returns whether fsyncs are currently stalled.
   boolean isStalled() {
     return timing.isStalledAt(simulation.now());
   }
 
-  /** Pauses the process for {@code nanos} while its clock keeps running. */
+  /// Pauses the process for `nanos` while its clock keeps running.
   void pause(long nanos) {
     ProcessLifetime life = machine.life();
     if (life == null) {
@@ -54,7 +54,7 @@ public final class MachinePauses {
     simulation.world(pausedUntil, slot, "resumes", () -> resumed(wasLeader, term));
   }
 
-  /** Ends any pause and resumes the clock because a new process is starting. */
+  /// Ends any pause and resumes the clock because a new process is starting.
   void started() {
     if (simulation.now() < pausedUntil) {
       pausedUntil = simulation.now();
@@ -68,7 +68,7 @@ public final class MachinePauses {
     simulation.marks().hitIf(over, NodeCoverage.LEADER_PAUSED_PAST_ITS_TERM);
   }
 
-  /** Stalls fsyncs for {@code nanos}. */
+  /// Stalls fsyncs for `nanos`.
   void stall(long nanos) {
     boolean wasLeader = machine.isLeader();
     long electionTimeout = machine.settings().electionTimeoutNanos();
@@ -89,7 +89,7 @@ public final class MachinePauses {
     timing.stallUntil(simulation.now() + nanos);
   }
 
-  /** Heals the machine except for its disk, which stays full or stalled permanently. */
+  /// Heals the machine except for its disk, which stays full or stalled permanently.
   void breakDiskPermanently(boolean isFull) {
     machine.heal();
     Marks marks = simulation.marks();
@@ -101,7 +101,7 @@ public final class MachinePauses {
     }
   }
 
-  /** Ends any disk stall. A process pause still lasts its full duration. */
+  /// Ends any disk stall. A process pause still lasts its full duration.
   void end() {
     timing.endStall();
   }

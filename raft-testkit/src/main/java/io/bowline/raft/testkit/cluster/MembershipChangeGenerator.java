@@ -18,7 +18,7 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Generates random changes to a membership and prepares the machines of the nodes to be added. */
+/// Generates random changes to a membership and prepares the machines of the nodes to be added.
 public final class MembershipChangeGenerator {
   private static final List<MembershipChangeKind> COMBINABLE_KINDS =
       List.of(
@@ -38,10 +38,8 @@ public final class MembershipChangeGenerator {
   private final Prng random;
   private final List<MemberChange> changes = new ArrayList<>();
 
-  /**
-   * The machines that further changes must not pick, because they were excluded or an earlier
-   * change already affects them.
-   */
+  /// The machines that further changes must not pick, because they were excluded or an earlier
+  /// change already affects them.
   private final List<Integer> taken = new ArrayList<>();
 
   private final List<Integer> newcomers = new ArrayList<>();
@@ -53,28 +51,28 @@ public final class MembershipChangeGenerator {
     this.random = random;
   }
 
-  /** Excludes a node from the generated changes. */
+  /// Excludes a node from the generated changes.
   public MembershipChangeGenerator without(int slot) {
     taken.add(slot);
     return this;
   }
 
-  /** Returns the generated changes; empty if none was applicable. */
+  /// Returns the generated changes; empty if none was applicable.
   public List<MemberChange> changes() {
     return changes;
   }
 
-  /** Returns the slots that were given a new disk. The caller must start them. */
+  /// Returns the slots that were given a new disk. The caller must start them.
   public List<Integer> newcomers() {
     return newcomers;
   }
 
-  /** Returns the slot affected by the latest change, or a negative value if there is none. */
+  /// Returns the slot affected by the latest change, or a negative value if there is none.
   public int subject() {
     return subject;
   }
 
-  /** Adds a change of the given kind, if one is applicable. */
+  /// Adds a change of the given kind, if one is applicable.
   public MembershipChangeGenerator draw(MembershipChangeKind kind) {
     switch (kind) {
       case ADD -> addNewNode(id -> new MemberChange.AddVoter(id, Names.address(id)));
@@ -106,10 +104,8 @@ public final class MembershipChangeGenerator {
     return cluster.protocol().corruptionBudget().isLost(member);
   }
 
-  /**
-   * Whether no other member has this node ID. An ID appears twice while a node with a new data
-   * directory is replacing its former replica.
-   */
+  /// Whether no other member has this node ID. An ID appears twice while a node with a new data
+  /// directory is replacing its former replica.
   private boolean hasUniqueId(Member member) {
     return base.members().stream().filter(other -> other.id().equals(member.id())).count() == 1;
   }
@@ -118,10 +114,8 @@ public final class MembershipChangeGenerator {
     return member.role() == role && hasUniqueId(member);
   }
 
-  /**
-   * Decides whether this member may be removed or demoted. With only two voters left this is rarely
-   * allowed, because most runs would otherwise end with a single voter.
-   */
+  /// Decides whether this member may be removed or demoted. With only two voters left this is
+  /// rarely allowed, because most runs would otherwise end with a single voter.
   private boolean mayStopVoting(Member member) {
     long leaving =
         changes.stream()
@@ -132,10 +126,8 @@ public final class MembershipChangeGenerator {
     return hasRole(member, Role.VOTER) && (voters > 2 || (voters == 2 && random.nextInt(3) == 0));
   }
 
-  /**
-   * Picks a random member that matches the predicate, favouring the leader and members whose disk
-   * was erased or corrupted.
-   */
+  /// Picks a random member that matches the predicate, favouring the leader and members whose disk
+  /// was erased or corrupted.
   private @Nullable Member pick(Predicate<Member> fits) {
     List<Member> some =
         base.members().stream()
@@ -162,11 +154,9 @@ public final class MembershipChangeGenerator {
     changes.add(change);
   }
 
-  /**
-   * Generates a change that adds a node. It prefers a machine that was never used, because reusing
-   * a machine stops the removed node on it, and removed nodes should keep running as long as
-   * possible.
-   */
+  /// Generates a change that adds a node. It prefers a machine that was never used, because reusing
+  /// a machine stops the removed node on it, and removed nodes should keep running as long as
+  /// possible.
   private void addNewNode(Function<NodeId, MemberChange> change) {
     List<SimulatedNode> free =
         cluster.nodes().stream()
@@ -198,7 +188,7 @@ public final class MembershipChangeGenerator {
     newcomers.add(slot);
   }
 
-  /** Replaces the member with a free machine, if there is one. */
+  /// Replaces the member with a free machine, if there is one.
   public MembershipChangeGenerator replace(@Nullable Member old) {
     if (old != null) {
       taken.add(Names.slot(old.id()));

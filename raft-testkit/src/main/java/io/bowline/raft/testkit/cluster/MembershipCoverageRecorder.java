@@ -13,7 +13,7 @@ import io.bowline.raft.testkit.checks.model.RequestedMembershipChange;
 import io.bowline.raft.testkit.engine.Marks;
 import java.util.Map;
 
-/** Counts the outcomes of membership changes for the simulator's coverage report. */
+/// Counts the outcomes of membership changes for the simulator's coverage report.
 final class MembershipCoverageRecorder {
   private static final Map<Reason, MembershipCoverage> REFUSALS =
       Map.of(

@@ -21,11 +21,9 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The simulated operators that change the membership. They may request any change at any time,
- * except one that would leave no majority of intact disks, because only disaster recovery could
- * repair that.
- */
+/// The simulated operators that change the membership. They may request any change at any time,
+/// except one that would leave no majority of intact disks, because only disaster recovery could
+/// repair that.
 public final class MembershipOperators {
   private static final int MAX_CONCURRENT_REQUESTS = 3;
 
@@ -58,10 +56,8 @@ public final class MembershipOperators {
                 .toList());
   }
 
-  /**
-   * Returns whether the node in {@code slot} may have appended, but not yet written to disk, an
-   * entry that removes {@code id} from the voters.
-   */
+  /// Returns whether the node in `slot` may have appended, but not yet written to disk, an entry
+  /// that removes `id` from the voters.
   boolean mayHaveRemovedVoter(int slot, NodeId id) {
     return cluster.hosts().autopilot()
         || unresolvedRequests().stream()
@@ -73,22 +69,22 @@ public final class MembershipOperators {
     return requests;
   }
 
-  /** Returns the checks on membership changes. */
+  /// Returns the checks on membership changes.
   public MembershipChangeChecks checks() {
     return checks;
   }
 
-  /** Returns the operator that requests leadership transfers. */
+  /// Returns the operator that requests leadership transfers.
   public LeadershipTransferOperator transfers() {
     return transfers;
   }
 
-  /** Schedules an immediate lease read on a node. */
+  /// Schedules an immediate lease read on a node.
   public void readByLease(int slot) {
     cluster.node(slot).read(ReadMode.lease());
   }
 
-  /** Sets the election options that nodes use from their next start. */
+  /// Sets the election options that nodes use from their next start.
   public void configure(boolean withPreVote, boolean withCheckQuorum) {
     preVote = withPreVote;
     checkQuorum = withCheckQuorum;
@@ -101,36 +97,32 @@ public final class MembershipOperators {
     return RaftConfig.builder().preVote(preVote).checkQuorum(checkQuorum);
   }
 
-  /**
-   * Stops all retries and new requests until the run's faults are repaired, so that the group must
-   * finish pending membership changes without an operator's help.
-   */
+  /// Stops all retries and new requests until the run's faults are repaired, so that the group must
+  /// finish pending membership changes without an operator's help.
   public void suspend() {
     suspended = true;
     requests.forEach(OperatorRequest::disableRetries);
   }
 
-  /** Returns whether any membership change has been requested in this run. */
+  /// Returns whether any membership change has been requested in this run.
   public boolean hasRequestedChange() {
     return hasRequestedChange;
   }
 
-  /** Returns whether no request, membership change or leadership transfer is in progress. */
+  /// Returns whether no request, membership change or leadership transfer is in progress.
   public boolean isIdle() {
     return requests.stream().allMatch(OperatorRequest::isEnded)
         && protocol.members().isStable()
         && transfers.isIdle();
   }
 
-  /**
-   * Returns whether the operators are idle and no request with an unknown outcome can still take
-   * effect.
-   */
+  /// Returns whether the operators are idle and no request with an unknown outcome can still take
+  /// effect.
   public boolean areDone() {
     return unresolvedRequests().isEmpty() && isIdle();
   }
 
-  /** Returns the latest committed membership, or null if no new request is allowed now. */
+  /// Returns the latest committed membership, or null if no new request is allowed now.
   public ReferenceMembershipHistory.@Nullable Committed readMembership() {
     List<ReferenceMembershipHistory.Committed> history = protocol.members().history();
     boolean isBusy =
@@ -144,10 +136,8 @@ public final class MembershipOperators {
         : history.getLast();
   }
 
-  /**
-   * Returns whether a machine can be wiped and reused, because its node ID is neither in the
-   * current membership nor in any that a pending change may produce.
-   */
+  /// Returns whether a machine can be wiped and reused, because its node ID is neither in the
+  /// current membership nor in any that a pending change may produce.
   public boolean isFree(int slot) {
     NodeId id = cluster.id(slot);
     return mayBeWiped(slot)
@@ -155,11 +145,9 @@ public final class MembershipOperators {
             .allMatch(membership -> membership.member(id) == null);
   }
 
-  /**
-   * Returns whether a machine's data directory can be erased because the group does not need it.
-   * This can be true while the machine's node ID is still a member, if that member refers to an
-   * earlier data directory.
-   */
+  /// Returns whether a machine's data directory can be erased because the group does not need it.
+  /// This can be true while the machine's node ID is still a member, if that member refers to an
+  /// earlier data directory.
   boolean mayBeWiped(int slot) {
     Peer directory = protocol.bootstrap().replica(slot);
     boolean isNamed =
@@ -174,11 +162,9 @@ public final class MembershipOperators {
             .noneMatch(request -> request.change().adds(cluster.id(slot)));
   }
 
-  /**
-   * Returns whether the change is safe to request, meaning that a majority of the resulting voters
-   * would have intact disks. If the request does not say which membership it is based on, its
-   * result can be predicted only while no other request is running.
-   */
+  /// Returns whether the change is safe to request, meaning that a majority of the resulting voters
+  /// would have intact disks. If the request does not say which membership it is based on, its
+  /// result can be predicted only while no other request is running.
   public boolean maySubmit(RequestedMembershipChange change) {
     boolean isUnknown =
         unresolvedRequests().stream()
@@ -190,19 +176,15 @@ public final class MembershipOperators {
             && ReferenceQuorum.hasMajority(change.plannedVoters(), voter -> isIntact(voter)));
   }
 
-  /**
-   * Returns whether the voter's data is undamaged. Corrupt snapshots count as damage, because the
-   * voter may then need a leader to restore its state.
-   */
+  /// Returns whether the voter's data is undamaged. Corrupt snapshots count as damage, because the
+  /// voter may then need a leader to restore its state.
   private boolean isIntact(Member voter) {
     return !protocol.corruptionBudget().isLost(voter)
         && cluster.node(Names.slot(voter.id())).disk().counts().snapshotsCorrupted == 0;
   }
 
-  /**
-   * Schedules the membership request as a new simulator event, without advancing the simulated
-   * time.
-   */
+  /// Schedules the membership request as a new simulator event, without advancing the simulated
+  /// time.
   public OperatorRequest submit(RequestedMembershipChange change, Duration within) {
     OperatorRequest request = new OperatorRequest(cluster, change, within);
     hasRequestedChange = true;
@@ -212,17 +194,13 @@ public final class MembershipOperators {
     return request;
   }
 
-  /**
-   * Requests changes to the latest committed membership. Returns null if they are not allowed now.
-   */
+  /// Requests changes to the latest committed membership. Returns null if they are not allowed now.
   public @Nullable OperatorRequest submit(List<MemberChange> changes, Duration within) {
     return submit(changes, within, /* force= */ false);
   }
 
-  /**
-   * Submits a generated change that has to succeed. A move is forced, because the leader refuses to
-   * move a voter that the quorum needs, and generated addresses are known to be right.
-   */
+  /// Submits a generated change that has to succeed. A move is forced, because the leader refuses
+  /// to move a voter that the quorum needs, and generated addresses are known to be right.
   public @Nullable OperatorRequest submitValid(List<MemberChange> changes, Duration within) {
     return submit(changes, within, changes.stream().anyMatch(MemberChange.Move.class::isInstance));
   }
@@ -238,10 +216,8 @@ public final class MembershipOperators {
     return change != null && maySubmit(change) ? submit(change, within) : null;
   }
 
-  /**
-   * Requests a random valid change, retrying while nodes are not ready. Returns null if the drawn
-   * change is not applicable.
-   */
+  /// Requests a random valid change, retrying while nodes are not ready. Returns null if the drawn
+  /// change is not applicable.
   public @Nullable OperatorRequest submitRandomChange(Prng random) {
     ReferenceMembershipHistory.Committed read = readMembership();
     List<MembershipChangeKind> kinds =

@@ -13,7 +13,7 @@ import io.bowline.raft.testkit.checks.safety.ProtocolChecks;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 
-/** Registers the checks that observe the main group's network messages. */
+/// Registers the checks that observe the main group's network messages.
 final class MessageCheckInstaller {
   private MessageCheckInstaller() {}
 

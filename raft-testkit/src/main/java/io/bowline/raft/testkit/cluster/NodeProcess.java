@@ -27,10 +27,8 @@ import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One process on a node's machine, from start to exit. It runs the production host, node and
- * storage code in a simulated environment.
- */
+/// One process on a node's machine, from start to exit. It runs the production host, node and
+/// storage code in a simulated environment.
 public final class NodeProcess {
   static final ScrubStatus NOTHING_SCRUBBED = new ScrubStatus(0, 0, 0, 0, List.of());
 
@@ -58,23 +56,19 @@ public final class NodeProcess {
     return disk;
   }
 
-  /**
-   * Returns this process's node in the main Raft group under test, or null before that node has
-   * started.
-   */
+  /// Returns this process's node in the main Raft group under test, or null before that node has
+  /// started.
   @Nullable RaftNode<?, ?> node() {
     return groups.isEmpty() ? null : groups.getFirst().node();
   }
 
-  /** Returns the index of the last command applied in the main group. */
+  /// Returns the index of the last command applied in the main group.
   long lastApplied() {
     return groups.isEmpty() ? 0 : groups.getFirst().lastApplied();
   }
 
-  /**
-   * Returns the index of the last command applied in the additional Raft group that some runs put
-   * on each host.
-   */
+  /// Returns the index of the last command applied in the additional Raft group that some runs put
+  /// on each host.
   long neighbourApplied() {
     return groups.size() < 2 ? 0 : groups.get(1).lastApplied();
   }
@@ -83,27 +77,25 @@ public final class NodeProcess {
     return groups.stream().allMatch(ServedGroup::tasksFollowLeadership);
   }
 
-  /** Returns the last membership reported to the main group's listener. */
+  /// Returns the last membership reported to the main group's listener.
   public @Nullable Membership notifiedMembership() {
     return groups.isEmpty() ? null : groups.getFirst().notifiedMembership();
   }
 
-  /** Returns the process's executors, timers and clock, or null before it has started. */
+  /// Returns the process's executors, timers and clock, or null before it has started.
   @Nullable SimulatedEnvironment environment() {
     return environment;
   }
 
-  /** Starts the extra calls that exercise the node's API while no faults are injected. */
+  /// Starts the extra calls that exercise the node's API while no faults are injected.
   public void startFaultFreeCalls() {
     if (!groups.isEmpty()) {
       groups.getFirst().startFaultFreeCalls();
     }
   }
 
-  /**
-   * Proposes some commands and requests a snapshot, so that this node compacts its log if it is the
-   * leader.
-   */
+  /// Proposes some commands and requests a snapshot, so that this node compacts its log if it is
+  /// the leader.
   void triggerCompaction() {
     if (!groups.isEmpty()) {
       groups.getFirst().triggerCompaction();
@@ -122,13 +114,13 @@ public final class NodeProcess {
     }
   }
 
-  /** Allows the process one more timer until the backup ends, because each has its own deadline. */
+  /// Allows the process one more timer until the backup ends, because each has its own deadline.
   public void trackBackup(CompletableFuture<?> backup) {
     pendingBackups++;
     var _ = backup.whenComplete((_, _) -> pendingBackups--);
   }
 
-  /** Checks that the process stays within its resource limits. */
+  /// Checks that the process stays within its resource limits.
   void checkResourceLimits(ResourceLimitChecks bounds) {
     if (environment != null && !life.isDead()) {
       boolean paused =
@@ -182,10 +174,8 @@ public final class NodeProcess {
     return builder.open();
   }
 
-  /**
-   * Opens the host and its groups, recovering their state from disk. The call can be repeated while
-   * the host waits for the leaders to agree to a rebuild.
-   */
+  /// Opens the host and its groups, recovering their state from disk. The call can be repeated
+  /// while the host waits for the leaders to agree to a rebuild.
   void open(Membership initial, Prng random) throws RaftException {
     ServiceRunContext<?, ?> neighbour =
         machine.slot() < cluster.protocol().bootstrap().initialMemberCount()
@@ -206,7 +196,7 @@ public final class NodeProcess {
     }
   }
 
-  /** The process opens its groups itself, and no operator creates one. */
+  /// The process opens its groups itself, and no operator creates one.
   private static GroupBuilder<?, ?> unexpectedGroup(RaftHost host, GroupId group) {
     throw new IllegalStateException(host.node() + " tried to open group " + group + " by itself");
   }
@@ -221,7 +211,7 @@ public final class NodeProcess {
     groups.add(new ServedGroup<>(cluster, machine, life, service, on, shared, initial, random));
   }
 
-  /** Closes all groups gracefully. The future completes when the last one has closed. */
+  /// Closes all groups gracefully. The future completes when the last one has closed.
   CompletableFuture<?> close() {
     List<CompletableFuture<?>> closing = new ArrayList<>();
     for (ServedGroup<?, ?> group : groups) {
@@ -234,14 +224,14 @@ public final class NodeProcess {
     return host == null ? NOTHING_SCRUBBED : host.scrubStatus();
   }
 
-  /** Closes the host. Call this after its groups have closed. */
+  /// Closes the host. Call this after its groups have closed.
   void closeHost() {
     if (host != null) {
       host.close();
     }
   }
 
-  /** Checks that the closed process has no tasks, timers, open files or pending calls. */
+  /// Checks that the closed process has no tasks, timers, open files or pending calls.
   void requireResourcesReleased() {
     SimulatedEnvironment world = environment;
     if (world == null) {

@@ -6,15 +6,13 @@ import io.bowline.raft.testkit.engine.Simulation;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * Shuts a process down gracefully, on an operator's request or after its node has halted. Checks
- * that closing finishes in time and releases all resources before the process exits.
- */
+/// Shuts a process down gracefully, on an operator's request or after its node has halted. Checks
+/// that closing finishes in time and releases all resources before the process exits.
 final class NodeShutdown {
-  /** Time for tasks submitted during the close to finish. */
+  /// Time for tasks submitted during the close to finish.
   private static final long DRAIN_NANOS = 300_000_000L;
 
-  /** Time allowed for closing when the disk is working. */
+  /// Time allowed for closing when the disk is working.
   private static final long CLOSE_NANOS = 10_000_000_000L;
 
   private final Simulation simulation;
@@ -25,11 +23,9 @@ final class NodeShutdown {
   private long closedAt;
   private boolean finished;
 
-  /**
-   * Prepares a shutdown.
-   *
-   * @param onFinished ends the process once the checks have passed
-   */
+  /// Prepares a shutdown.
+  ///
+  /// @param onFinished ends the process once the checks have passed
   NodeShutdown(
       Simulation simulation, SimulatedNode machine, NodeProcess process, Runnable onFinished) {
     this.simulation = simulation;
@@ -70,7 +66,7 @@ final class NodeShutdown {
     }
   }
 
-  /** Checks the process after a drain period at whose start and end it had nothing to do. */
+  /// Checks the process after a drain period at whose start and end it had nothing to do.
   private void awaitDrain() {
     boolean wasBusy = isBusy();
     schedule(
@@ -87,14 +83,14 @@ final class NodeShutdown {
         });
   }
 
-  /** Tasks that were queued before the close get as long to end as the close itself. */
+  /// Tasks that were queued before the close get as long to end as the close itself.
   private boolean isBusy() {
     SimulatedEnvironment world = process.environment();
     return isDelayedByFault()
         || (world != null && world.tasks() > 0 && simulation.now() - closedAt < CLOSE_NANOS);
   }
 
-  /** Returns whether an injected fault is delaying the process, which extends its deadlines. */
+  /// Returns whether an injected fault is delaying the process, which extends its deadlines.
   private boolean isDelayedByFault() {
     SimulatedEnvironment world = process.environment();
     long lately = simulation.now() - DRAIN_NANOS;

@@ -9,24 +9,18 @@ import io.bowline.raft.storage.StorageProvider;
 import io.bowline.raft.testkit.checks.safety.BootstrapChecks;
 import java.util.stream.IntStream;
 
-/**
- * Decides whether a machine starts a process, and whether that process bootstraps, joins or resumes
- * its group.
- */
+/// Decides whether a machine starts a process, and whether that process bootstraps, joins or
+/// resumes its group.
 public final class NodeStartupPolicy {
   private enum StartMode {
-    /** Start no node, because the machine is a spare that no operator has set up yet. */
+    /// Start no node, because the machine is a spare that no operator has set up yet.
     NONE,
     BOOTSTRAP_OR_RESUME,
-    /**
-     * Join the existing group if the storage is empty, and otherwise resume from the storage. Used
-     * for a node that is added after bootstrap.
-     */
+    /// Join the existing group if the storage is empty, and otherwise resume from the storage. Used
+    /// for a node that is added after bootstrap.
     JOIN,
-    /**
-     * Join the existing group or resume from the storage, but never bootstrap. Used for an initial
-     * member that could otherwise create the group a second time from an empty disk.
-     */
+    /// Join the existing group or resume from the storage, but never bootstrap. Used for an initial
+    /// member that could otherwise create the group a second time from an empty disk.
     JOIN_OR_RESUME
   }
 
@@ -50,15 +44,13 @@ public final class NodeStartupPolicy {
             : StartMode.NONE;
   }
 
-  /** Returns whether the machine has been set up to run a node. */
+  /// Returns whether the machine has been set up to run a node.
   public boolean isInstalled() {
     return mode != StartMode.NONE;
   }
 
-  /**
-   * Returns how many times the machine has been set up as a new node. The simulator never restores
-   * a disk copy that was taken before the latest setup.
-   */
+  /// Returns how many times the machine has been set up as a new node. The simulator never restores
+  /// a disk copy that was taken before the latest setup.
   public int installations() {
     return installations;
   }
@@ -67,17 +59,15 @@ public final class NodeStartupPolicy {
     return isInstalled() && !isRetired;
   }
 
-  /**
-   * Gives the machine an empty disk without starting it.
-   *
-   * @param joins whether the node joins; if false, an initial member tries to bootstrap again and
-   *     must be kept out of the group (identity.md rule 7)
-   */
+  /// Gives the machine an empty disk without starting it.
+  ///
+  /// @param joins whether the node joins; if false, an initial member tries to bootstrap again and
+  ///   must be kept out of the group (identity.md rule 7)
   public void install(boolean joins) {
     install(DiskCopy.empty(), joins);
   }
 
-  /** Sets the machine up with a data directory that has never been a member of the group. */
+  /// Sets the machine up with a data directory that has never been a member of the group.
   void install(DiskCopy fresh, boolean joins) {
     SimulatedNode machine = cluster.node(slot);
     if (machine.startCount() > 0) {
@@ -96,12 +86,10 @@ public final class NodeStartupPolicy {
     onDiskReplaced();
   }
 
-  /**
-   * Decides how an initial member starts after its disk was replaced. It may try to bootstrap again
-   * only if another initial member has completed bootstrap and will therefore reject the attempt.
-   * Otherwise it must join, because nodes with empty disks could create the group a second time
-   * (identity.md rule 7).
-   */
+  /// Decides how an initial member starts after its disk was replaced. It may try to bootstrap
+  /// again only if another initial member has completed bootstrap and will therefore reject the
+  /// attempt. Otherwise it must join, because nodes with empty disks could create the group a
+  /// second time (identity.md rule 7).
   void onDiskReplaced() {
     BootstrapChecks bootstrap = cluster.protocol().bootstrap();
     boolean isGuarded =
@@ -112,7 +100,7 @@ public final class NodeStartupPolicy {
     }
   }
 
-  /** Opens the group on the given storage. */
+  /// Opens the group on the given storage.
   <C, R> RaftNode<C, R> open(GroupBuilder<C, R> group, StorageProvider storage, Membership initial)
       throws RaftException {
     if (cluster.hosts().autopilot()) {
@@ -128,7 +116,7 @@ public final class NodeStartupPolicy {
     return exists(storage) ? group.resume() : group.join();
   }
 
-  /** Resumes an initial member, or bootstraps it if its storage is empty. */
+  /// Resumes an initial member, or bootstraps it if its storage is empty.
   static <C, R> RaftNode<C, R> openInitialMember(
       GroupBuilder<C, R> group, StorageProvider storage, Membership initial) throws RaftException {
     return exists(storage) ? group.resume(initial) : group.bootstrap(initial);
@@ -144,7 +132,7 @@ public final class NodeStartupPolicy {
     }
   }
 
-  /** Records that the disk belongs to another node, so startup must fail. */
+  /// Records that the disk belongs to another node, so startup must fail.
   public void mustNotStart() {
     hasOtherNodesDisk = true;
   }

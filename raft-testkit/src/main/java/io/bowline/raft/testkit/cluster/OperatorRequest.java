@@ -19,18 +19,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One membership change requested by a simulated operator. The request goes to the current leader
- * and is retried, across leader changes, until its outcome is known. Every attempt names the same
- * base membership, by its log index.
- */
+/// One membership change requested by a simulated operator. The request goes to the current leader
+/// and is retried, across leader changes, until its outcome is known. Every attempt names the same
+/// base membership, by its log index.
 public final class OperatorRequest {
   private static final long POLL_NANOS = 150_000_000L;
 
-  /**
-   * Election timeouts allowed beyond the request's own timeout, for an entry to commit or the
-   * leader to step down.
-   */
+  /// Election timeouts allowed beyond the request's own timeout, for an entry to commit or the
+  /// leader to step down.
   private static final int GRACE_TIMEOUTS = 4;
 
   private static final Set<Reason> RETRYABLE =
@@ -52,16 +48,12 @@ public final class OperatorRequest {
 
   private long notBefore;
 
-  /**
-   * The latest term in which an attempt with an unknown outcome may have appended an entry; 0 if
-   * none.
-   */
+  /// The latest term in which an attempt with an unknown outcome may have appended an entry; 0 if
+  /// none.
   private long uncertainTerm;
 
-  /**
-   * One attempt to submit the change to a node process. Also tracks since when that process has run
-   * undisturbed, because delays caused by faults do not count against the deadline.
-   */
+  /// One attempt to submit the change to a node process. Also tracks since when that process has
+  /// run undisturbed, because delays caused by faults do not count against the deadline.
   private static final class Call {
     final SimulatedNode machine;
     final ProcessLifetime life;
@@ -81,29 +73,29 @@ public final class OperatorRequest {
     this.timeout = timeout;
   }
 
-  /** Adds a callback for the final outcome. It runs in a simulator event, outside any node. */
+  /// Adds a callback for the final outcome. It runs in a simulator event, outside any node.
   public OperatorRequest then(Consumer<MembershipOutcome> next) {
     then = then.andThen(next);
     return this;
   }
 
-  /** Enables retries when nodes are unreachable or have not caught up. */
+  /// Enables retries when nodes are unreachable or have not caught up.
   public OperatorRequest retryUntilReady() {
     retriesUntilReady = true;
     return this;
   }
 
-  /** Disables retries, whatever the outcome of the attempt. */
+  /// Disables retries, whatever the outcome of the attempt.
   public void disableRetries() {
     retriesDisabled = true;
   }
 
-  /** Delays the next attempt by {@code nanos}. */
+  /// Delays the next attempt by `nanos`.
   public void waitFor(long nanos) {
     notBefore = simulation.now() + nanos;
   }
 
-  /** Makes one attempt now, without retries. */
+  /// Makes one attempt now, without retries.
   public void submitOnce() {
     retriesDisabled = true;
     submit();
@@ -113,10 +105,8 @@ public final class OperatorRequest {
     return change;
   }
 
-  /**
-   * Returns the final outcome, or null if it is pending or the node crashed and retries are
-   * disabled.
-   */
+  /// Returns the final outcome, or null if it is pending or the node crashed and retries are
+  /// disabled.
   public @Nullable MembershipOutcome outcome() {
     return outcome;
   }
@@ -125,7 +115,7 @@ public final class OperatorRequest {
     return ended;
   }
 
-  /** Returns whether the change can still take effect. */
+  /// Returns whether the change can still take effect.
   boolean mayTakeEffect() {
     return !ended || (uncertainTerm > 0 && uncertainTerm >= cluster.protocol().committedTerm());
   }
@@ -250,10 +240,8 @@ public final class OperatorRequest {
         || (retriesUntilReady && NODE_NOT_READY.contains(no.reason()));
   }
 
-  /**
-   * Returns whether this request replaces a replica that no longer exists. The leader may briefly
-   * consider that replica alive, because it replied recently.
-   */
+  /// Returns whether this request replaces a replica that no longer exists. The leader may briefly
+  /// consider that replica alive, because it replied recently.
   private boolean replacesLostReplica() {
     return change.base().members().stream()
         .anyMatch(

@@ -16,18 +16,14 @@ import io.bowline.raft.testkit.network.SimulatedNetwork;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Decides, throughout a run, whether a failed call has a legitimate cause: a leader change, a
- * network fault, a paused caller or overload. Unexplained failures go to {@link StarvationChecks}.
- */
+/// Decides, throughout a run, whether a failed call has a legitimate cause: a leader change, a
+/// network fault, a paused caller or overload. Unexplained failures go to [StarvationChecks].
 public final class RefusalCauseChecks implements FaultFreeCallListener {
-  /**
-   * If the network loses more than this fraction of messages, failed calls are excused, because
-   * many in a row can fail by chance.
-   */
+  /// If the network loses more than this fraction of messages, failed calls are excused, because
+  /// many in a row can fail by chance.
   private static final double MAX_LOSS = 0.1;
 
-  /** A round trip rarely exceeds this multiple of the mean network delay. */
+  /// A round trip rarely exceeds this multiple of the mean network delay.
   private static final int ROUND_TRIP_FACTOR = 12;
 
   private final Cluster cluster;
@@ -38,7 +34,7 @@ public final class RefusalCauseChecks implements FaultFreeCallListener {
   private long term;
   private int leader = -1;
 
-  /** Attaches this check alone to a cluster that has not started yet. */
+  /// Attaches this check alone to a cluster that has not started yet.
   public static void install(Cluster cluster, ClusterSettings settings) {
     RefusalCauseChecks checks = new RefusalCauseChecks(cluster, settings);
     cluster.history().observe(checks);
@@ -74,7 +70,7 @@ public final class RefusalCauseChecks implements FaultFreeCallListener {
     return settings.clients().get(slot - settings.nodes().size());
   }
 
-  /** Records that a caller is backing off after an overload refusal. */
+  /// Records that a caller is backing off after an overload refusal.
   public void overloaded(int slot) {
     refusals.excuseByFault(slot);
   }
@@ -98,10 +94,8 @@ public final class RefusalCauseChecks implements FaultFreeCallListener {
     }
   }
 
-  /**
-   * Records which faults are active now. This runs when calls complete, which is often enough to
-   * notice every lasting fault.
-   */
+  /// Records which faults are active now. This runs when calls complete, which is often enough to
+  /// notice every lasting fault.
   private void sampleFaults() {
     int leads = cluster.leaderSlot();
     long newest = simulation.marks().newestTerm;
@@ -123,10 +117,8 @@ public final class RefusalCauseChecks implements FaultFreeCallListener {
     }
   }
 
-  /**
-   * Returns whether there is a legitimate reason for this caller's calls to fail. There always is
-   * if it calls a follower's local API.
-   */
+  /// Returns whether there is a legitimate reason for this caller's calls to fail. There always is
+  /// if it calls a follower's local API.
   private boolean isCallerDisrupted(int slot) {
     if (slot < settings.nodes().size()) {
       return slot != leader;

@@ -46,10 +46,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One group in one process: the production node, its state machine and the workloads that call it
- * directly.
- */
+/// One group in one process: the production node, its state machine and the workloads that call it
+/// directly.
 public final class ServedGroup<C, R> {
   private static final long MAX_COMMAND_BYTES = 4 << 20;
   private static final int FILLER_COMMANDS = 3;
@@ -71,7 +69,7 @@ public final class ServedGroup<C, R> {
   private boolean halted;
   private @Nullable Membership notifiedMembership;
 
-  /** Opens the group, recovering its state from disk. */
+  /// Opens the group, recovering its state from disk.
   ServedGroup(
       Cluster cluster,
       SimulatedNode machine,
@@ -221,7 +219,7 @@ public final class ServedGroup<C, R> {
     }
   }
 
-  /** Whether the leader tasks run if the node leads, and are closed if it does not. */
+  /// Whether the leader tasks run if the node leads, and are closed if it does not.
   boolean tasksFollowLeadership() {
     return tasks.stream().allMatch(task -> task.isRunning() == node.isLeader());
   }
@@ -248,7 +246,7 @@ public final class ServedGroup<C, R> {
     faultFreeCaller.startPhase();
   }
 
-  /** Writes a few large commands and takes a snapshot, so that the log is soon compacted. */
+  /// Writes a few large commands and takes a snapshot, so that the log is soon compacted.
   void triggerCompaction() {
     if (!halted) {
       localCaller.writeAndSnapshot(
@@ -264,25 +262,25 @@ public final class ServedGroup<C, R> {
     return capacity >= 8 * MAX_FILLER_BYTES;
   }
 
-  /** Returns the index of the last applied command. */
+  /// Returns the index of the last applied command.
   long lastApplied() {
     return stateMachine.lastIndex();
   }
 
-  /** The pending snapshots, state hashes and watches, each of which has its own timer. */
+  /// The pending snapshots, state hashes and watches, each of which has its own timer.
   int pendingCallsWithTimers() {
     return localCaller.pendingCallsWithTimers()
         + service.history().typedQueries().pendingCalls(machine.slot());
   }
 
-  /** Stops the local workload and closes the node gracefully. */
+  /// Stops the local workload and closes the node gracefully.
   CompletableFuture<@Nullable Void> close() {
     localCaller.end();
     typedCaller.end();
     return node.closeAsync().whenComplete((_, _) -> stateMachine.requireViewsClosed());
   }
 
-  /** Checks that every call to the closed node has completed, and its tasks are closed. */
+  /// Checks that every call to the closed node has completed, and its tasks are closed.
   void requireCallsCompleted() {
     if (!tasksFollowLeadership()) {
       throw cluster
@@ -309,7 +307,7 @@ public final class ServedGroup<C, R> {
         .build();
   }
 
-  /** Forwards node events to the checks, then throws if a listener fault is being injected. */
+  /// Forwards node events to the checks, then throws if a listener fault is being injected.
   private final class CheckingListener implements RaftListener {
     @Override
     public void leadershipGained(long term) {

@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** A machine that runs the production client and makes calls at random intervals. */
+/// A machine that runs the production client and makes calls at random intervals.
 public final class SimulatedClient<C, R> {
   private final Cluster cluster;
   private final ServiceRunContext<C, R> service;
@@ -39,7 +39,7 @@ public final class SimulatedClient<C, R> {
   private int inFlight;
   private int preferredReadSlot = -1;
 
-  /** Whether the last completed call was refused as overloaded. */
+  /// Whether the last completed call was refused as overloaded.
   private boolean overloaded;
 
   SimulatedClient(
@@ -60,30 +60,28 @@ public final class SimulatedClient<C, R> {
     return slot;
   }
 
-  /** Returns the client, or null before the first start. */
+  /// Returns the client, or null before the first start.
   public @Nullable RaftClient<C, R> client() {
     return client;
   }
 
-  /** Returns the current or most recent process, or null before the first start. */
+  /// Returns the current or most recent process, or null before the first start.
   public @Nullable ProcessLifetime life() {
     return life;
   }
 
-  /**
-   * Returns the slot of the preferred node for follower reads, or a negative value if there is
-   * none.
-   */
+  /// Returns the slot of the preferred node for follower reads, or a negative value if there is
+  /// none.
   public int preferredReadSlot() {
     return preferredReadSlot;
   }
 
-  /** Returns the number of processes started so far. Each opens its own session. */
+  /// Returns the number of processes started so far. Each opens its own session.
   public int startCount() {
     return startCount;
   }
 
-  /** Starts a new client process unless one is running. */
+  /// Starts a new client process unless one is running.
   public void start() {
     if (life != null && !life.isDead()) {
       return;
@@ -126,7 +124,7 @@ public final class SimulatedClient<C, R> {
     }
   }
 
-  /** Kills the process. Its outstanding calls may or may not take effect. */
+  /// Kills the process. Its outstanding calls may or may not take effect.
   public void crash() {
     if (life != null) {
       life.end();
@@ -135,7 +133,7 @@ public final class SimulatedClient<C, R> {
     }
   }
 
-  /** Pauses the process for {@code nanos}. */
+  /// Pauses the process for `nanos`.
   public void pause(long nanos) {
     if (life != null) {
       life.pauseUntil(simulation.now() + nanos);
@@ -193,10 +191,8 @@ public final class SimulatedClient<C, R> {
         });
   }
 
-  /**
-   * Makes a call from a callback. An exception from the workload generator is rethrown in a
-   * separate event, because the future would swallow it.
-   */
+  /// Makes a call from a callback. An exception from the workload generator is rethrown in a
+  /// separate event, because the future would swallow it.
   private void submitFromCallback(ProcessLifetime process) {
     try {
       submit(process);

@@ -14,27 +14,23 @@ import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The simulated operator that deploys a new version of the service while faults are injected.
- *
- * <ol>
- *   <li>For the first 60% of the run, it upgrades and rolls back random nodes. It continues until
- *       it has rolled back at least once.
- *   <li>It then upgrades the remaining nodes, one at a time.
- *   <li>From 75% on, it asks to raise the application level, until that succeeds. A raise needs an
- *       answer from every member, so after a refusal it removes a member whose disk is lost.
- * </ol>
- *
- * <p>No rollback follows a request to raise the level, because the raise may commit unseen.
- */
+/// The simulated operator that deploys a new version of the service while faults are injected.
+///
+/// 1. For the first 60% of the run, it upgrades and rolls back random nodes. It continues until it
+///    has rolled back at least once.
+/// 2. It then upgrades the remaining nodes, one at a time.
+/// 3. From 75% on, it asks to raise the application level, until that succeeds. A raise needs an
+///    answer from every member, so after a refusal it removes a member whose disk is lost.
+///
+/// No rollback follows a request to raise the level, because the raise may commit unseen.
 public final class UpgradeOperator {
   private static final long STEP_NANOS = 250_000_000L;
   private static final long MAX_PAUSE_NANOS = 2_000_000_000L;
 
-  /** The deployment is given up this long after the faults have ended. */
+  /// The deployment is given up this long after the faults have ended.
   private static final long FINISH_NANOS = 30_000_000_000L;
 
-  /** Counted instead of timed, because the clients' rates differ widely between seeds. */
+  /// Counted instead of timed, because the clients' rates differ widely between seeds.
   private static final int CALLS_AFTER_RAISE = 50;
 
   private final Cluster cluster;
@@ -46,7 +42,7 @@ public final class UpgradeOperator {
   private boolean hasRolledBack;
   private boolean stopped;
 
-  /** Schedules the deployment for a run that starts now and injects faults for {@code length}. */
+  /// Schedules the deployment for a run that starts now and injects faults for `length`.
   public UpgradeOperator(Cluster cluster, Duration length) {
     this.cluster = cluster;
     this.simulation = cluster.simulation();
@@ -56,7 +52,7 @@ public final class UpgradeOperator {
     scheduleStep(runNanos / 20);
   }
 
-  /** Returns whether all nodes run the new version, and the group is at its level. */
+  /// Returns whether all nodes run the new version, and the group is at its level.
   public boolean isFinished() {
     Membership members = cluster.protocol().members().committed();
     return hasRolledBack
@@ -65,10 +61,8 @@ public final class UpgradeOperator {
         && members.settings().applicationLevel() >= service.application().applicationLevel();
   }
 
-  /**
-   * Lets time pass until the deployment has finished, and the clients have used the new level. Call
-   * it after all faults have ended.
-   */
+  /// Lets time pass until the deployment has finished, and the clients have used the new level.
+  /// Call it after all faults have ended.
   public void finish() {
     runUntil(this::isFinished);
     stopped = true;
@@ -147,7 +141,7 @@ public final class UpgradeOperator {
     return cluster.nodes().stream().filter(node -> service.isOutdated(node.slot())).toList();
   }
 
-  /** Restarts a running node. A stopped one gets the version when its fault ends. */
+  /// Restarts a running node. A stopped one gets the version when its fault ends.
   private void deploy(SimulatedNode node, boolean outdated) {
     boolean wasUp = node.isUp();
     node.exit();

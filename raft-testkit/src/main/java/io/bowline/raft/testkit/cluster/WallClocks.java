@@ -7,14 +7,12 @@ import java.time.Instant;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/**
- * Moves the wall clocks of a random run whose service uses dates, and knows the true date.
- *
- * <p>Every few seconds, the true date and all clocks step forward together, so that a short run
- * covers months. Each clock has a small skew, and those of a minority can be wrong.
- */
+/// Moves the wall clocks of a random run whose service uses dates, and knows the true date.
+///
+/// Every few seconds, the true date and all clocks step forward together, so that a short run
+/// covers months. Each clock has a small skew, and those of a minority can be wrong.
 public final class WallClocks {
-  /** The date at which every simulation with dates starts. */
+  /// The date at which every simulation with dates starts.
   public static final long START_MILLIS = Instant.parse("2030-01-01T00:00:00Z").toEpochMilli();
 
   private static final long SECOND = 1_000_000_000L;
@@ -27,16 +25,16 @@ public final class WallClocks {
   private final Prng random;
   private final int maxWrongClocks;
 
-  /** The true date at simulated time zero, by the simulated time from which it holds. */
+  /// The true date at simulated time zero, by the simulated time from which it holds.
   private final NavigableMap<Long, Long> offsets = new TreeMap<>();
 
-  /** By slot. */
+  /// By slot.
   private final long[] errorsMillis;
 
   private boolean hadWrongClock;
   private long healedAt = Long.MAX_VALUE;
 
-  /** Skews the clocks, and starts to move them. Call it before any node starts. */
+  /// Skews the clocks, and starts to move them. Call it before any node starts.
   public WallClocks(Cluster cluster, int maxWrongClocks) {
     this.cluster = cluster;
     this.simulation = cluster.simulation();
@@ -91,14 +89,14 @@ public final class WallClocks {
     errorsMillis[slot] = millis;
   }
 
-  /** Sets all clocks right, after a last step that makes every monthly timer due. */
+  /// Sets all clocks right, after a last step that makes every monthly timer due.
   public void heal() {
     chooseWrongClocks(0);
     stepAll(32 * DAY_MILLIS);
     healedAt = simulation.now();
   }
 
-  /** Returns the simulated time of {@link #heal}, or the highest value before it. */
+  /// Returns the simulated time of [#heal], or the highest value before it.
   long healedAt() {
     return healedAt;
   }
@@ -107,7 +105,7 @@ public final class WallClocks {
     return hadWrongClock;
   }
 
-  /** Returns the true date at a simulated time that is not in the future. */
+  /// Returns the true date at a simulated time that is not in the future.
   long trueMillisAt(long time) {
     return offsets.floorEntry(time).getValue() + time / 1_000_000;
   }

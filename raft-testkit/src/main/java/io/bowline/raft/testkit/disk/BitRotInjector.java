@@ -10,19 +10,17 @@ import java.util.Objects;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Flips bits in a data directory of either layout. It finds the stored structures by
- * docs/design/formats.md, independently of the code that reads them.
- *
- * <p>It spares the log blocks that no later block proves durable, because recovery cannot tell
- * their corruption from a torn write (durability.md rule D-c).
- */
+/// Flips bits in a data directory of either layout. It finds the stored structures by
+/// docs/design/formats.md, independently of the code that reads them.
+///
+/// It spares the log blocks that no later block proves durable, because recovery cannot tell their
+/// corruption from a torn write (durability.md rule D-c).
 public final class BitRotInjector {
   private static final int SEGMENT_EPOCH_OFFSET = 24;
   private static final int FOOTER_BYTES = 128;
   private static final int SNAPSHOT_CHUNK_HEADER_BYTES = 64;
 
-  /** A flipped bit. */
+  /// A flipped bit.
   public record Flip(Path path, SimulatedFile file, int offset, int bit) {
     public void toggle() {
       file.damage(offset, new byte[] {(byte) (1 << bit)}, true);
@@ -36,17 +34,16 @@ public final class BitRotInjector {
 
   private record Range(Path path, int offset, int length) {}
 
-  /** A part of a log that may be corrupted once the block with the given number is proven. */
+  /// A part of a log that may be corrupted once the block with the given number is proven.
   private record LogRange(Range range, long block) {}
 
   private final SimulatedDisk disk;
   private final boolean sharedLog;
   private final Prng random;
 
-  /**
-   * Without its identity file, a host directory needs a segment header to tell which member it was,
-   * and a group directory needs a term and vote slot. Each disk therefore keeps one of the two.
-   */
+  /// Without its identity file, a host directory needs a segment header to tell which member it
+  /// was, and a group directory needs a term and vote slot. Each disk therefore keeps one of the
+  /// two.
   private final boolean sparesIdentity;
 
   public BitRotInjector(
@@ -57,7 +54,7 @@ public final class BitRotInjector {
     this.sparesIdentity = sparesIdentity;
   }
 
-  /** Flips one durable bit. Returns null if the directory has none of the randomly chosen kind. */
+  /// Flips one durable bit. Returns null if the directory has none of the randomly chosen kind.
   public @Nullable Flip flip(Path directory) {
     List<Range> ranges =
         switch (random.nextInt(4)) {
@@ -124,7 +121,7 @@ public final class BitRotInjector {
     return parts.stream().filter(part -> part.block() <= proven).map(LogRange::range).toList();
   }
 
-  /** Adds the segment's header, blocks and footer. Returns the highest block that it proves. */
+  /// Adds the segment's header, blocks and footer. Returns the highest block that it proves.
   private long scanSegment(Path path, List<LogRange> parts) {
     int headerBytes = sharedLog ? 48 : 128;
     long epoch = sector(path, 0).getLong(SEGMENT_EPOCH_OFFSET);

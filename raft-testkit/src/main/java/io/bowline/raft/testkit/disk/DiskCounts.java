@@ -3,10 +3,8 @@ package io.bowline.raft.testkit.disk;
 import io.bowline.raft.testkit.engine.Marks;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Counts one simulated disk's operations and faults. The simulator uses the counts in its checks
- * and to report which rare events occurred.
- */
+/// Counts one simulated disk's operations and faults. The simulator uses the counts in its checks
+/// and to report which rare events occurred.
 public final class DiskCounts {
   long directoryChangesLost;
   long sectorsLost;
@@ -18,43 +16,37 @@ public final class DiskCounts {
   public long diskFullErrors;
   public long fileHandleErrors;
 
-  /**
-   * Number of times a node asked for the free space before a snapshot and was told that the disk is
-   * full.
-   */
+  /// Number of times a node asked for the free space before a snapshot and was told that the disk
+  /// is full.
   long snapshotsPostponed;
 
   private long fullDuringSnapshotWrite;
   private long fullDuringSnapshotReceive;
 
-  /** Number of snapshot corruptions injected. */
+  /// Number of snapshot corruptions injected.
   public long snapshotsCorrupted;
 
-  /** Number of times the disk was replaced. */
+  /// Number of times the disk was replaced.
   public long replaced;
 
-  /** Number of file and directory fsyncs. */
+  /// Number of file and directory fsyncs.
   public long fsyncs;
 
-  /**
-   * Number of asynchronous log fsyncs of the Raft group under test, excluding any second group on
-   * the machine.
-   */
+  /// Number of asynchronous log fsyncs of the Raft group under test, excluding any second group on
+  /// the machine.
   public long logFsyncs;
 
-  /** Number of completed snapshots that were renamed to their final name. */
+  /// Number of completed snapshots that were renamed to their final name.
   public long snapshots;
 
-  /**
-   * Number of log segment files created for the Raft group under test, excluding any second group
-   * on the machine.
-   */
+  /// Number of log segment files created for the Raft group under test, excluding any second group
+  /// on the machine.
   public long logFiles;
 
-  /** Number of those segment files that were deleted, or renamed for reuse. */
+  /// Number of those segment files that were deleted, or renamed for reuse.
   public long logFilesRemoved;
 
-  /** Counts a write that failed on a full disk during the given snapshot step. */
+  /// Counts a write that failed on a full disk during the given snapshot step.
   void recordDiskFull(@Nullable SnapshotStep step) {
     fullDuringSnapshotWrite += step == SnapshotStep.WRITE ? 1 : 0;
     fullDuringSnapshotReceive += step == SnapshotStep.RECEIVE ? 1 : 0;

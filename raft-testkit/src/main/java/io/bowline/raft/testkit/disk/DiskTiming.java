@@ -7,13 +7,13 @@ import io.bowline.raft.testkit.engine.StageExecutor;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Models one disk's fsync latency: a random delay plus the remainder of any injected stall. */
+/// Models one disk's fsync latency: a random delay plus the remainder of any injected stall.
 public final class DiskTiming {
   private final Prng random;
   private final long meanNanos;
   private long stalledUntil;
 
-  /** The pending fsyncs that a stall delays, each with the action that schedules it again. */
+  /// The pending fsyncs that a stall delays, each with the action that schedules it again.
   private final Map<Event, Runnable> stalledFsyncs = new LinkedHashMap<>();
 
   public DiskTiming(Prng random, long meanNanos) {
@@ -25,7 +25,7 @@ public final class DiskTiming {
     stalledUntil = Math.max(stalledUntil, time);
   }
 
-  /** Ends any stall now, also for the fsyncs that are already waiting. */
+  /// Ends any stall now, also for the fsyncs that are already waiting.
   public void endStall() {
     stalledUntil = 0;
     stalledFsyncs.keySet().forEach(Event::cancel);
@@ -37,7 +37,7 @@ public final class DiskTiming {
     return stalledUntil > now;
   }
 
-  /** Returns a scheduler that delays each fsync and runs its callback on the calling executor. */
+  /// Returns a scheduler that delays each fsync and runs its callback on the calling executor.
   public SimulatedDisk.Scheduler fsyncScheduler(Simulation simulation, int slot) {
     return (onDisk, onCaller) -> {
       StageExecutor caller = simulation.running();

@@ -17,30 +17,26 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The files of a group that has its own directory. */
+/// The files of a group that has its own directory.
 final class GroupDirectoryFiles implements DiskLayout {
   // The magic number that starts a log block: ASCII "BBLK", little-endian.
   private static final int MAGIC = 0x4b4c4242;
   private static final int SYNC = 4;
   private static final int HEADER_BYTES = 128;
 
-  /** Byte offset of the length of the entries in a block's header. */
+  /// Byte offset of the length of the entries in a block's header.
   private static final int LENGTH_OFFSET = 92;
 
-  /**
-   * Byte offset of the epoch field in a log segment's header. Each block repeats the epoch, so
-   * blocks left over from an earlier use of the file can be recognized.
-   */
+  /// Byte offset of the epoch field in a log segment's header. Each block repeats the epoch, so
+  /// blocks left over from an earlier use of the file can be recognized.
   private static final int EPOCH_OFFSET = 24;
 
-  /**
-   * The header of a log block.
-   *
-   * @param number the block number, which increases across segments
-   * @param isSyncBlock whether the block has no entries and proves that earlier ones are durable
-   * @param last the log's last index when the block was written
-   * @param commit the commit index recorded in the block
-   */
+  /// The header of a log block.
+  ///
+  /// @param number the block number, which increases across segments
+  /// @param isSyncBlock whether the block has no entries and proves that earlier ones are durable
+  /// @param last the log's last index when the block was written
+  /// @param commit the commit index recorded in the block
   private record Block(long number, boolean isSyncBlock, long last, long commit) {}
 
   @Override

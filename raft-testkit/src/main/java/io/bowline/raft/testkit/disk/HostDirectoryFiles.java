@@ -18,7 +18,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The files of a host directory, whose groups share one log. */
+/// The files of a host directory, whose groups share one log.
 final class HostDirectoryFiles implements DiskLayout {
   // The magic number that starts a log block: ASCII "BHB1", little-endian.
   private static final int MAGIC = 0x31424842;
@@ -107,7 +107,7 @@ final class HostDirectoryFiles implements DiskLayout {
         : "no header records that block " + appended + ", with its last entries, is fsynced";
   }
 
-  /** Returns whether the owner saves this term and vote in a block, or appends entries if null. */
+  /// Returns whether the owner saves this term and vote in a block, or appends entries if null.
   private static boolean hasRecord(
       ByteBuffer bytes, int block, Incarnation owner, @Nullable Ballot ballot) {
     int first = block + BLOCK_HEADER_BYTES;
@@ -122,10 +122,8 @@ final class HostDirectoryFiles implements DiskLayout {
     return false;
   }
 
-  /**
-   * Compares the content too, because the cleaner's copy of the previous term and vote has the same
-   * kind, and can be written while the next one waits. A term has at most one vote.
-   */
+  /// Compares the content too, because the cleaner's copy of the previous term and vote has the
+  /// same kind, and can be written while the next one waits. A term has at most one vote.
   private static boolean isRecordOf(Ballot ballot, ByteBuffer bytes, int record) {
     boolean hasVote = bytes.getInt(record + 4) > Long.BYTES;
     return bytes.getInt(record) == BALLOT

@@ -12,10 +12,8 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One process's view of a {@link SimulatedDisk}. The process can be {@linkplain #arm set to crash}
- * during a disk operation. After it has died, its disk operations throw {@link ProcessDied}.
- */
+/// One process's view of a [SimulatedDisk]. The process can be [set to crash][#arm] during a disk
+/// operation. After it has died, its disk operations throw [ProcessDied].
 public final class ProcessDisk implements Disk {
   private final SimulatedDisk disk;
   private final SnapshotStepTracker steps = new SnapshotStepTracker();
@@ -28,36 +26,32 @@ public final class ProcessDisk implements Disk {
     this.disk = disk;
   }
 
-  /** Marks the process as crashed. */
+  /// Marks the process as crashed.
   public void die() {
     dead = true;
   }
 
-  /**
-   * Kills the process at its {@code changes}-th disk modification from now: just before it, just
-   * after it, or between two sectors of a write.
-   *
-   * @param onDeath ends the process before its stack is unwound
-   */
+  /// Kills the process at its `changes`-th disk modification from now: just before it, just after
+  /// it, or between two sectors of a write.
+  ///
+  /// @param onDeath ends the process before its stack is unwound
   public void arm(int changes, Runnable onDeath) {
     changesLeft = changes;
     crashAction = onDeath;
   }
 
-  /** Cancels the scheduled crash. */
+  /// Cancels the scheduled crash.
   public void disarm() {
     crashAction = null;
   }
 
-  /**
-   * Returns the tracker that infers from disk operations which snapshot step, such as writing or
-   * installing, this process is in.
-   */
+  /// Returns the tracker that infers from disk operations which snapshot step, such as writing or
+  /// installing, this process is in.
   public SnapshotStepTracker steps() {
     return steps;
   }
 
-  /** Returns the number of open files. */
+  /// Returns the number of open files.
   public int openFiles() {
     return openFiles;
   }
@@ -68,7 +62,7 @@ public final class ProcessDisk implements Disk {
     }
   }
 
-  /** A disk modification, at which a crash can be injected. */
+  /// A disk modification, at which a crash can be injected.
   @FunctionalInterface
   private interface Change {
     void run() throws IOException;
@@ -157,10 +151,8 @@ public final class ProcessDisk implements Disk {
     change(directory, false, () -> disk.syncDirectory(directory));
   }
 
-  /**
-   * Returns the free space. A disk that a fault has filled reports 0 only half of the time, to
-   * simulate a disk that fills up between this query and the next write.
-   */
+  /// Returns the free space. A disk that a fault has filled reports 0 only half of the time, to
+  /// simulate a disk that fills up between this query and the next write.
   @Override
   public long usableBytes(Path directory) {
     requireAlive();
@@ -237,10 +229,8 @@ public final class ProcessDisk implements Disk {
       disk.write(file, source, position);
     }
 
-    /**
-     * Randomly chooses how many bytes of a write complete before a crash. The written part ends at
-     * a sector boundary, as docs/design/durability.md assumes.
-     */
+    /// Randomly chooses how many bytes of a write complete before a crash. The written part ends at
+    /// a sector boundary, as docs/design/durability.md assumes.
     private int tornWriteLength(ByteBuffer source, long position) {
       int sectors = source.remaining() / SimulatedFile.SECTOR + 1;
       int end = disk.random().nextInt(sectors + 1) * SimulatedFile.SECTOR;

@@ -11,16 +11,14 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A directory on the simulated disk. It tracks both the file names that processes see and those
- * that are certain to survive a power cut (durability.md rule F7).
- */
+/// A directory on the simulated disk. It tracks both the file names that processes see and those
+/// that are certain to survive a power cut (durability.md rule F7).
 final class SimulatedDirectory {
-  /** A creation, rename or deletion since the last directory fsync. */
+  /// A creation, rename or deletion since the last directory fsync.
   private record Change(
       @Nullable String removed, @Nullable String added, SimulatedFile file, Fate fate) {}
 
-  /** Whether a change survives a power cut. Both halves of a move between directories share one. */
+  /// Whether a change survives a power cut. Both halves of a move between directories share one.
   private static final class Fate {
     @Nullable Boolean survives;
   }
@@ -29,10 +27,10 @@ final class SimulatedDirectory {
   private final TreeMap<String, SimulatedFile> onDisk = new TreeMap<>();
   private final List<Change> pending = new ArrayList<>();
 
-  /** The values of {@link #cached}, or null if they have changed since the last lookup. */
+  /// The values of [#cached], or null if they have changed since the last lookup.
   private @Nullable Set<SimulatedFile> cachedFiles;
 
-  /** Returns a copy with only the durable entries and file contents. */
+  /// Returns a copy with only the durable entries and file contents.
   SimulatedDirectory durableCopy() {
     SimulatedDirectory copy = new SimulatedDirectory();
     onDisk.forEach((name, file) -> copy.cached.put(name, file.durableCopy()));
@@ -40,7 +38,7 @@ final class SimulatedDirectory {
     return copy;
   }
 
-  /** Returns a copy that includes unsynced entries and file contents. */
+  /// Returns a copy that includes unsynced entries and file contents.
   SimulatedDirectory cachedCopy() {
     SimulatedDirectory copy = new SimulatedDirectory();
     cached.forEach((name, file) -> copy.cached.put(name, file.cachedCopy()));
@@ -52,7 +50,7 @@ final class SimulatedDirectory {
     add(new Change(removed, added, file, new Fate()));
   }
 
-  /** Moves a file atomically. The move is durable once either directory has been synced. */
+  /// Moves a file atomically. The move is durable once either directory has been synced.
   void moveTo(SimulatedDirectory target, String from, String to, SimulatedFile file) {
     Fate fate = new Fate();
     add(new Change(from, null, file, fate));
@@ -99,7 +97,7 @@ final class SimulatedDirectory {
     cached.putAll(onDisk);
   }
 
-  /** Returns whether the file is visible in this directory, durably or not. */
+  /// Returns whether the file is visible in this directory, durably or not.
   boolean contains(SimulatedFile file) {
     if (cachedFiles == null) {
       cachedFiles = Collections.newSetFromMap(new IdentityHashMap<>());
@@ -108,7 +106,7 @@ final class SimulatedDirectory {
     return cachedFiles.contains(file);
   }
 
-  /** Returns whether the file's current name is certain to survive a power cut. */
+  /// Returns whether the file's current name is certain to survive a power cut.
   boolean hasDurableName(SimulatedFile file) {
     if (pending.isEmpty()) {
       return true;
@@ -129,7 +127,7 @@ final class SimulatedDirectory {
     return cached.keySet();
   }
 
-  /** Adds every file that is visible now or could reappear after a power cut. */
+  /// Adds every file that is visible now or could reappear after a power cut.
   void addFilesTo(Collection<SimulatedFile> files) {
     files.addAll(cached.values());
     files.addAll(onDisk.values());

@@ -8,42 +8,36 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A file on a {@link SimulatedDisk}. It stores the cached contents and, for each 512-byte sector
- * that differs on disk, the durable contents. Pages that only ever held zeros use no memory.
- */
+/// A file on a [SimulatedDisk]. It stores the cached contents and, for each 512-byte sector that
+/// differs on disk, the durable contents. Pages that only ever held zeros use no memory.
 public final class SimulatedFile {
   public static final int SECTOR = 512;
   public static final int PAGE = 4096;
   private static final byte[] ZEROS = new byte[PAGE];
   private static final ByteBuffer ZERO_PAGE = ByteBuffer.wrap(ZEROS).asReadOnlyBuffer();
 
-  /** A scratch page for each thread that runs simulations. */
+  /// A scratch page for each thread that runs simulations.
   private static final ThreadLocal<byte[]> CHUNK = ThreadLocal.withInitial(() -> new byte[PAGE]);
 
-  /** One page of the file. Each mask has one bit for each of its eight sectors. */
+  /// One page of the file. Each mask has one bit for each of its eight sectors.
   private static final class Page {
     private final int number;
     private byte[] cache;
 
-    /**
-     * Whether a copy of the file uses the same {@link #cache} array, which must then not change.
-     */
+    /// Whether a copy of the file uses the same [#cache] array, which must then not change.
     private boolean isShared;
 
-    /** The on-disk contents of the sectors that differ, or null if those are all zeros. */
+    /// The on-disk contents of the sectors that differ, or null if those are all zeros.
     private byte @Nullable [] disk;
 
-    /**
-     * Bit mask of the sectors whose cached contents differ from those on disk. Their on-disk
-     * contents are kept in {@link #disk}.
-     */
+    /// Bit mask of the sectors whose cached contents differ from those on disk. Their on-disk
+    /// contents are kept in [#disk].
     private int differs;
 
-    /** Bit mask of the modified sectors that the next fsync will write to disk. */
+    /// Bit mask of the modified sectors that the next fsync will write to disk.
     private int dirty;
 
-    /** Bit mask of the modified sectors that an fsync in progress is writing to disk. */
+    /// Bit mask of the modified sectors that an fsync in progress is writing to disk.
     private int inFlight;
 
     Page(int number, byte[] cache) {
@@ -59,7 +53,7 @@ public final class SimulatedFile {
       return cache;
     }
 
-    /** Remembers a sector's cached contents as those on disk, before they are overwritten. */
+    /// Remembers a sector's cached contents as those on disk, before they are overwritten.
     void saveSector(int sector) {
       int at = sector * SECTOR;
       if (disk == null && Arrays.equals(cache, at, at + SECTOR, ZEROS, 0, SECTOR)) {
@@ -80,7 +74,7 @@ public final class SimulatedFile {
 
   private boolean watched = true;
 
-  /** Sets whether writes to this file are reported to the disk's listener. */
+  /// Sets whether writes to this file are reported to the disk's listener.
   void watched(boolean enabled) {
     watched = enabled;
   }
@@ -89,7 +83,7 @@ public final class SimulatedFile {
     return watched;
   }
 
-  /** An fsync in progress. It covers the sectors that were dirty when it was called. */
+  /// An fsync in progress. It covers the sectors that were dirty when it was called.
   final class Fsync {
     private final List<Page> pages = new ArrayList<>();
     private final int[] sectors;
@@ -105,7 +99,7 @@ public final class SimulatedFile {
       }
     }
 
-    /** Completes this fsync successfully, which makes its sectors and the file length durable. */
+    /// Completes this fsync successfully, which makes its sectors and the file length durable.
     void succeed() {
       for (int i = 0; i < sectors.length; i++) {
         Page page = pages.get(i);
@@ -115,10 +109,8 @@ public final class SimulatedFile {
       diskSize = Math.max(diskSize, covered);
     }
 
-    /**
-     * Fails this fsync as Linux does: its sectors are marked clean although they were not written,
-     * so a later fsync skips them (Rebello et al., ATC 2020).
-     */
+    /// Fails this fsync as Linux does: its sectors are marked clean although they were not written,
+    /// so a later fsync skips them (Rebello et al., ATC 2020).
     void fail() {
       for (int i = 0; i < sectors.length; i++) {
         pages.get(i).inFlight &= ~sectors[i];
@@ -131,12 +123,10 @@ public final class SimulatedFile {
   private long size;
   private long diskSize;
 
-  /** The offset of a byte in a bad sector, or -1. */
+  /// The offset of a byte in a bad sector, or -1.
   private long unreadableAt = -1;
 
-  /**
-   * Makes processes fail to read the byte at {@code offset} until they overwrite it; -1 ends that.
-   */
+  /// Makes processes fail to read the byte at `offset` until they overwrite it; -1 ends that.
   public void makeUnreadable(long offset) {
     unreadableAt = offset;
   }
@@ -149,10 +139,8 @@ public final class SimulatedFile {
     return size;
   }
 
-  /**
-   * Silently corrupts the file at {@code from}: XORs it with {@code bytes} if {@code flips} is set,
-   * and overwrites it otherwise.
-   */
+  /// Silently corrupts the file at `from`: XORs it with `bytes` if `flips` is set, and overwrites
+  /// it otherwise.
   public void damage(long from, byte[] bytes, boolean flips) {
     for (int i = 0; i < bytes.length; i++) {
       int number = (int) ((from + i) / PAGE);
@@ -167,7 +155,7 @@ public final class SimulatedFile {
     }
   }
 
-  /** Returns whether all bytes in {@code [from, to)} are durable. */
+  /// Returns whether all bytes in `[from, to)` are durable.
   public boolean isOnDisk(long from, long to) {
     if (to > diskSize) {
       return false;
@@ -188,7 +176,7 @@ public final class SimulatedFile {
     return (0xff << first) & (0xff >> (7 - last));
   }
 
-  /** Returns a little-endian copy of up to {@code length} cached bytes. */
+  /// Returns a little-endian copy of up to `length` cached bytes.
   ByteBuffer bytes(long position, int length) {
     ByteBuffer copy = ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
     read(copy, position);
@@ -210,9 +198,7 @@ public final class SimulatedFile {
     return length;
   }
 
-  /**
-   * Returns whether the buffer is all zeros. Compares a page at a time to keep preallocation fast.
-   */
+  /// Returns whether the buffer is all zeros. Compares a page at a time to keep preallocation fast.
   static boolean isZero(ByteBuffer source) {
     if (source.hasRemaining() && source.get(source.position()) != 0) {
       return false;
@@ -226,10 +212,9 @@ public final class SimulatedFile {
     return true;
   }
 
-  /**
-   * Returns how many leading bytes of a write, in whole sectors, equal what the file already holds.
-   * Such bytes occur because a page-aligned append rewrites the existing start of its first page.
-   */
+  /// Returns how many leading bytes of a write, in whole sectors, equal what the file already
+  /// holds. Such bytes occur because a page-aligned append rewrites the existing start of its first
+  /// page.
   int unchangedPrefixBytes(ByteBuffer source, long position) {
     if (position % SECTOR != 0) {
       return 0;
@@ -327,11 +312,9 @@ public final class SimulatedFile {
     return new Fsync();
   }
 
-  /**
-   * Discards the cache. Each unsynced sector, or each page if {@code atomicPages} is set, survives
-   * with probability {@code survival}. The other sectors of a page being written are corrupted with
-   * probability {@code corruption}.
-   */
+  /// Discards the cache. Each unsynced sector, or each page if `atomicPages` is set, survives with
+  /// probability `survival`. The other sectors of a page being written are corrupted with
+  /// probability `corruption`.
   void powerCut(
       double survival, boolean atomicPages, double corruption, Prng random, DiskCounts counts) {
     long end = diskSize;
@@ -396,10 +379,8 @@ public final class SimulatedFile {
     }
   }
 
-  /**
-   * Simulates eviction of the page cache. Sectors that a failed fsync marked clean without writing
-   * them revert to their older contents on disk.
-   */
+  /// Simulates eviction of the page cache. Sectors that a failed fsync marked clean without writing
+  /// them revert to their older contents on disk.
   void evict() {
     for (Page page : unsyncedPages) {
       int clean = page.differs & ~page.dirty & ~page.inFlight;
@@ -409,12 +390,12 @@ public final class SimulatedFile {
     unsyncedPages.removeIf(page -> page.differs == 0);
   }
 
-  /** Returns a fully durable copy of the cached contents. */
+  /// Returns a fully durable copy of the cached contents.
   SimulatedFile cachedCopy() {
     return copy(false);
   }
 
-  /** Returns a copy of only the durable contents, as after a worst-case power cut. */
+  /// Returns a copy of only the durable contents, as after a worst-case power cut.
   SimulatedFile durableCopy() {
     return copy(true);
   }
@@ -437,7 +418,7 @@ public final class SimulatedFile {
     return copy;
   }
 
-  /** Returns whether the buffer holds a segment footer (docs/design/formats.md). */
+  /// Returns whether the buffer holds a segment footer (docs/design/formats.md).
   static boolean isSeal(ByteBuffer source) {
     int at = source.position();
     return source.remaining() >= 4

@@ -1,9 +1,7 @@
-/**
- * The simulated disk: cached and durable contents, I/O errors, and the effects of crashes and power
- * cuts. {@code SimulatedDisk} describes the fault model.
- *
- * <p>Internal to the testkit; may change in any release.
- */
+/// The simulated disk: cached and durable contents, I/O errors, and the effects of crashes and
+/// power cuts. `SimulatedDisk` describes the fault model.
+///
+/// Internal to the testkit; may change in any release.
 @NullMarked
 package io.bowline.raft.testkit.disk;
 

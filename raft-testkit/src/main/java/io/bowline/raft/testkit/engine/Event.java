@@ -2,12 +2,10 @@ package io.bowline.raft.testkit.engine;
 
 import org.jspecify.annotations.Nullable;
 
-/** An action scheduled for one instant of simulated time. */
+/// An action scheduled for one instant of simulated time.
 public abstract class Event {
-  /**
-   * The kinds of event. Their numeric codes must not change, because they enter the hash that is
-   * used to verify that two runs are identical.
-   */
+  /// The kinds of event. Their numeric codes must not change, because they enter the hash that is
+  /// used to verify that two runs are identical.
   public enum Kind {
     TURN(1),
     TIMER(2),
@@ -16,11 +14,9 @@ public abstract class Event {
     CONNECTION(5),
     CLIENT(6),
     WORLD(7),
-    /**
-     * A step of the fault injector. It runs before the other events of its instant, draws no random
-     * number and stays out of the hash, so that recorded faults repeat a run without the steps that
-     * generated them.
-     */
+    /// A step of the fault injector. It runs before the other events of its instant, draws no
+    /// random number and stays out of the hash, so that recorded faults repeat a run without the
+    /// steps that generated them.
     INJECTION(8);
 
     private final int code;
@@ -42,20 +38,16 @@ public abstract class Event {
   private long tieBreaker;
   private long sequence;
 
-  /**
-   * Creates a hardware or simulator event, which runs even if the machine's process is dead or
-   * paused.
-   */
+  /// Creates a hardware or simulator event, which runs even if the machine's process is dead or
+  /// paused.
   public Event(Kind kind, int slot) {
     this.kind = kind;
     this.slot = slot;
     this.life = null;
   }
 
-  /**
-   * Creates an event of a process. It is dropped if the process dies and deferred while it is
-   * paused.
-   */
+  /// Creates an event of a process. It is dropped if the process dies and deferred while it is
+  /// paused.
   public Event(Kind kind, ProcessLifetime life) {
     this.kind = kind;
     this.slot = life.slot();
@@ -64,18 +56,14 @@ public abstract class Event {
 
   public abstract void happen();
 
-  /**
-   * Returns a digest of this event's content. Together with the event's time, machine and kind, it
-   * enters the hash that is used to verify that two runs are identical.
-   */
+  /// Returns a digest of this event's content. Together with the event's time, machine and kind, it
+  /// enters the hash that is used to verify that two runs are identical.
   public long fingerprint() {
     return 0;
   }
 
-  /**
-   * Describes the event for the human-readable debugging trace. The text does not affect the hash
-   * by which runs are compared.
-   */
+  /// Describes the event for the human-readable debugging trace. The text does not affect the hash
+  /// by which runs are compared.
   public String describe() {
     return "";
   }

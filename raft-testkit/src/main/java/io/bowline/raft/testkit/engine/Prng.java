@@ -2,13 +2,11 @@ package io.bowline.raft.testkit.engine;
 
 import java.util.random.RandomGenerator;
 
-/**
- * The testkit's random number generator: SplitMix64 (Steele, Lea and Flood, OOPSLA 2014),
- * implemented here so that a seed gives the same run on every JDK.
- *
- * <p>{@link #split} depends only on the seed and a name, so an extra draw from one stream does not
- * shift the others. Not thread-safe.
- */
+/// The testkit's random number generator: SplitMix64 (Steele, Lea and Flood, OOPSLA 2014),
+/// implemented here so that a seed gives the same run on every JDK.
+///
+/// [#split] depends only on the seed and a name, so an extra draw from one stream does not shift
+/// the others. Not thread-safe.
 public final class Prng implements RandomGenerator {
   private static final long GAMMA = 0x9e3779b97f4a7c15L;
   private static final long FNV_OFFSET = 0xcbf29ce484222325L;
@@ -18,13 +16,13 @@ public final class Prng implements RandomGenerator {
   private long state;
   private long draws;
 
-  /** Creates a generator with the given seed. */
+  /// Creates a generator with the given seed.
   public Prng(long seed) {
     this.seed = seed;
     this.state = mix(seed);
   }
 
-  /** Returns an independent generator derived from this generator's seed and {@code name}. */
+  /// Returns an independent generator derived from this generator's seed and `name`.
   public Prng split(String name) {
     long hash = FNV_OFFSET;
     for (int i = 0; i < name.length(); i++) {
@@ -33,7 +31,7 @@ public final class Prng implements RandomGenerator {
     return new Prng(mix(seed + GAMMA) ^ hash);
   }
 
-  /** Hashes a value with a bijection in which every input bit affects the whole result. */
+  /// Hashes a value with a bijection in which every input bit affects the whole result.
   public static long mix(long value) {
     long z = value;
     z = (z ^ (z >>> 30)) * 0xbf58476d1ce4e5b9L;
@@ -41,7 +39,7 @@ public final class Prng implements RandomGenerator {
     return z ^ (z >>> 31);
   }
 
-  /** Returns the inverse of {@link #mix}. */
+  /// Returns the inverse of [#mix].
   public static long unmix(long mixed) {
     long z = mixed ^ (mixed >>> 31) ^ (mixed >>> 62);
     z *= 0x319642b2d24d8ec3L; // Inverse of mix's second multiplier modulo 2^64.
@@ -50,7 +48,7 @@ public final class Prng implements RandomGenerator {
     return z ^ (z >>> 30) ^ (z >>> 60);
   }
 
-  /** Returns how many numbers have been drawn. */
+  /// Returns how many numbers have been drawn.
   public long draws() {
     return draws;
   }
@@ -113,29 +111,27 @@ public final class Prng implements RandomGenerator {
     return (nextLong() >>> 40) * 0x1p-24f;
   }
 
-  /** Unsupported, because the JDK's algorithm may differ between versions. */
+  /// Unsupported, because the JDK's algorithm may differ between versions.
   @Override
   public double nextGaussian() {
     throw new UnsupportedOperationException(
         "nextGaussian is not reproducible across JDKs; use exponential or nextDouble");
   }
 
-  /** Unsupported, because the JDK's algorithm may differ between versions. */
+  /// Unsupported, because the JDK's algorithm may differ between versions.
   @Override
   public double nextExponential() {
     throw new UnsupportedOperationException(
         "nextExponential is not reproducible across JDKs; use exponential(mean)");
   }
 
-  /** Returns true with the given probability. A probability of 0 consumes no random number. */
+  /// Returns true with the given probability. A probability of 0 consumes no random number.
   public boolean chance(double probability) {
     return probability > 0 && nextDouble() < probability;
   }
 
-  /**
-   * Draws an exponentially distributed value, capped at 20 times the mean. Returns 0 if the mean is
-   * not positive.
-   */
+  /// Draws an exponentially distributed value, capped at 20 times the mean. Returns 0 if the mean
+  /// is not positive.
   public long exponential(long mean) {
     if (mean <= 0) {
       return 0;
@@ -145,7 +141,7 @@ public final class Prng implements RandomGenerator {
     return (long) Math.min(value, 20.0 * mean);
   }
 
-  /** Draws a value between two positive bounds, with each order of magnitude equally likely. */
+  /// Draws a value between two positive bounds, with each order of magnitude equally likely.
   public long logUniform(long low, long high) {
     double span = StrictMath.log((double) high / low);
     return Math.min(high, (long) (low * StrictMath.exp(span * nextDouble())));

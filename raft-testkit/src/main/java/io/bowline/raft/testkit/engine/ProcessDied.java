@@ -1,9 +1,7 @@
 package io.bowline.raft.testkit.engine;
 
-/**
- * Thrown to unwind the stack of a simulated process that crashed during a call. Code that catches
- * it and continues can no longer reach the disk or network.
- */
+/// Thrown to unwind the stack of a simulated process that crashed during a call. Code that catches
+/// it and continues can no longer reach the disk or network.
 public final class ProcessDied extends Error {
   private static final long serialVersionUID = 1L;
 

@@ -16,20 +16,16 @@ import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A deterministic discrete-event simulation, driven by a seed and virtual time. Every task, timer,
- * delivery and fault is an event in one queue. Not thread-safe: events run on the calling thread.
- *
- * <p>The event loop enforces these checks:
- *
- * <ul>
- *   <li>{@code SPINS}: at most 200,000 events run without time advancing.
- *   <li>{@code FOREIGN_CONTAINED}: no exception injected into user code escapes a node's task.
- *   <li>{@code THREAD_CLEAN}: an interrupt set by user code is cleared before the task ends.
- * </ul>
- */
+/// A deterministic discrete-event simulation, driven by a seed and virtual time. Every task, timer,
+/// delivery and fault is an event in one queue. Not thread-safe: events run on the calling thread.
+///
+/// The event loop enforces these checks:
+///
+/// - `SPINS`: at most 200,000 events run without time advancing.
+/// - `FOREIGN_CONTAINED`: no exception injected into user code escapes a node's task.
+/// - `THREAD_CLEAN`: an interrupt set by user code is cleared before the task ends.
 public final class Simulation {
-  /** More events than this at one instant indicate a livelock. */
+  /// More events than this at one instant indicate a livelock.
   private static final int MAX_EVENTS_PER_INSTANT = 200_000;
 
   private final long seed;
@@ -61,22 +57,20 @@ public final class Simulation {
         }
       };
 
-  /** The latest logged exception for each redacted text. A text precedes those that it contains. */
+  /// The latest logged exception for each redacted text. A text precedes those that it contains.
   private final Map<String, Throwable> loggedExceptions =
       new TreeMap<>(Comparator.comparingInt(String::length).reversed().thenComparing(text -> text));
 
   private boolean capturingLogs;
 
-  /** Creates a simulation without a text trace. */
+  /// Creates a simulation without a text trace.
   public Simulation(long seed) {
     this(seed, null);
   }
 
-  /**
-   * Creates a simulation.
-   *
-   * @param text receives one trace line per event; may be null
-   */
+  /// Creates a simulation.
+  ///
+  /// @param text receives one trace line per event; may be null
   public Simulation(long seed, @Nullable Appendable text) {
     this.seed = seed;
     this.random = new Prng(seed);
@@ -84,39 +78,37 @@ public final class Simulation {
     this.trace = new Trace(text);
   }
 
-  /** Returns the seed, which determines the whole run. */
+  /// Returns the seed, which determines the whole run.
   public long seed() {
     return seed;
   }
 
-  /** Returns a new, independent random stream derived from the seed and {@code purpose}. */
+  /// Returns a new, independent random stream derived from the seed and `purpose`.
   public Prng random(String purpose) {
     return random.split(purpose);
   }
 
-  /**
-   * Returns the simulated nanoseconds since the start. Nodes see only their own drifting clocks.
-   */
+  /// Returns the simulated nanoseconds since the start. Nodes see only their own drifting clocks.
   public long now() {
     return now;
   }
 
-  /** Returns the counters of the rare events that have occurred in this run. */
+  /// Returns the counters of the rare events that have occurred in this run.
   public Marks marks() {
     return marks;
   }
 
-  /** Returns the event and message counters of each machine. */
+  /// Returns the event and message counters of each machine.
   public WorldCounts counts() {
     return counts;
   }
 
-  /** The observer of this run. */
+  /// The observer of this run.
   public RunObserver observer() {
     return observer;
   }
 
-  /** Returns whether an observer is set. Without one, callers can skip formatting descriptions. */
+  /// Returns whether an observer is set. Without one, callers can skip formatting descriptions.
   @SuppressWarnings("ReferenceEquality") // compares identities
   public boolean isObserved() {
     return observer != RunObserver.NONE;
@@ -126,7 +118,7 @@ public final class Simulation {
     observer = newObserver;
   }
 
-  /** Returns the trace of the events so far. */
+  /// Returns the trace of the events so far.
   public Trace trace() {
     return trace;
   }
@@ -152,10 +144,8 @@ public final class Simulation {
     queue.add(event, Math.max(time, now));
   }
 
-  /**
-   * Schedules an action that belongs to no simulated process, so crashes and pauses do not affect
-   * it. {@code slot} (a machine index, or -1 for none) and {@code what} label it in the trace.
-   */
+  /// Schedules an action that belongs to no simulated process, so crashes and pauses do not affect
+  /// it. `slot` (a machine index, or -1 for none) and `what` label it in the trace.
   public Event world(long time, int slot, String what, Runnable action) {
     Event event =
         new Event(Event.Kind.WORLD, slot) {
@@ -173,12 +163,12 @@ public final class Simulation {
     return event;
   }
 
-  /** Runs for the given length of simulated time. */
+  /// Runs for the given length of simulated time.
   public void run(Duration length) {
     runUntil(now + length.toNanos());
   }
 
-  /** Runs all events due by {@code end}, in nanoseconds, and advances simulated time to it. */
+  /// Runs all events due by `end`, in nanoseconds, and advances simulated time to it.
   public void runUntil(long end) {
     withLogCapture(() -> {
       boolean more = true;
@@ -189,11 +179,9 @@ public final class Simulation {
     now = end;
   }
 
-  /**
-   * Runs the next event if it is due at or before {@code end}.
-   *
-   * @return false if no event is due
-   */
+  /// Runs the next event if it is due at or before `end`.
+  ///
+  /// @return false if no event is due
   public boolean stepBefore(long end) {
     Event event = queue.peek();
     while (event != null && event.time() <= end) {
@@ -241,7 +229,7 @@ public final class Simulation {
     }
   }
 
-  /** Runs code with its log output redirected to this simulation. */
+  /// Runs code with its log output redirected to this simulation.
   private void withLogCapture(Runnable code) {
     if (capturingLogs) {
       code.run();
@@ -265,7 +253,7 @@ public final class Simulation {
     }
   }
 
-  /** Completes a halt reason or a refusal with the messages that the node has only logged. */
+  /// Completes a halt reason or a refusal with the messages that the node has only logged.
   public String withExceptionMessages(String redacted) {
     String text = redacted;
     for (Map.Entry<String, Throwable> logged : loggedExceptions.entrySet()) {
@@ -274,10 +262,8 @@ public final class Simulation {
     return text;
   }
 
-  /**
-   * Makes the run fail unless the library has cleared the thread's interrupt flag by the end of the
-   * current event. Called when simulated user code has set the flag.
-   */
+  /// Makes the run fail unless the library has cleared the thread's interrupt flag by the end of
+  /// the current event. Called when simulated user code has set the flag.
   public void mustBeClean() {
     checkInterrupt = true;
   }
@@ -289,10 +275,8 @@ public final class Simulation {
     }
   }
 
-  /**
-   * Runs code of a simulated process. Catches {@link ProcessDied}, and fails the run if an
-   * exception injected into user code escapes.
-   */
+  /// Runs code of a simulated process. Catches [ProcessDied], and fails the run if an exception
+  /// injected into user code escapes.
   public void run(Runnable code) {
     try {
       withLogCapture(code);
@@ -308,7 +292,7 @@ public final class Simulation {
     }
   }
 
-  /** Runs code of a simulated process as a task of the given executor. */
+  /// Runs code of a simulated process as a task of the given executor.
   void runOn(StageExecutor executor, Runnable code) {
     running = executor;
     try {
@@ -318,18 +302,14 @@ public final class Simulation {
     }
   }
 
-  /**
-   * Returns the simulated executor that is running the current code, or null if there is none, as
-   * during node startup.
-   */
+  /// Returns the simulated executor that is running the current code, or null if there is none, as
+  /// during node startup.
   public @Nullable StageExecutor running() {
     return running;
   }
 
-  /**
-   * Records a failed check and returns the error to throw. The first failure ends the run after the
-   * current event, even if the code under test catches it.
-   */
+  /// Records a failed check and returns the error to throw. The first failure ends the run after
+  /// the current event, even if the code under test catches it.
   public SimulationFailure failure(String check, String what) {
     SimulationFailure made =
         new SimulationFailure(seed, check, trace.events(), now, withExceptionMessages(what));

@@ -5,14 +5,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Executor;
 
-/**
- * The simulated executor of one stage (a part of a node's work, such as log writes or apply) in one
- * process. Each task runs as one event.
- *
- * <p>Tasks of one executor start in order. Random delays and the event queue's tie-breaker decide
- * how executors interleave. A task that a fault has blocked occupies one of the executor's
- * simulated threads.
- */
+/// The simulated executor of one stage (a part of a node's work, such as log writes or apply) in
+/// one process. Each task runs as one event.
+///
+/// Tasks of one executor start in order. Random delays and the event queue's tie-breaker decide how
+/// executors interleave. A task that a fault has blocked occupies one of the executor's simulated
+/// threads.
 public final class StageExecutor extends Event implements Executor {
   private final Simulation simulation;
   private final int stage;
@@ -26,13 +24,11 @@ public final class StageExecutor extends Event implements Executor {
   private long blockNextNanos;
   private long blockEachNanos;
 
-  /**
-   * Creates an executor.
-   *
-   * @param threads how many tasks can be blocked before the others must wait
-   * @param meanDelay mean scheduling delay in nanoseconds, applied to one task in four
-   * @param workNanos mean duration of a task, whose effects appear at its end
-   */
+  /// Creates an executor.
+  ///
+  /// @param threads how many tasks can be blocked before the others must wait
+  /// @param meanDelay mean scheduling delay in nanoseconds, applied to one task in four
+  /// @param workNanos mean duration of a task, whose effects appear at its end
   public StageExecutor(
       Simulation simulation,
       ProcessLifetime life,
@@ -56,33 +52,29 @@ public final class StageExecutor extends Event implements Executor {
     scheduleIfReady();
   }
 
-  /** Returns the number of queued or blocked tasks. */
+  /// Returns the number of queued or blocked tasks.
   public int waiting() {
     return tasks.size() + blockedTasks.size();
   }
 
-  /**
-   * Returns whether an injected fault is blocking a task of this executor, or will block the next
-   * one.
-   */
+  /// Returns whether an injected fault is blocking a task of this executor, or will block the next
+  /// one.
   public boolean stands() {
     return !blockedTasks.isEmpty() || blockNextNanos > 0 || blockEachNanos > 0;
   }
 
-  /**
-   * Makes the next task hang for {@code nanos} of simulated time before it runs, as if it were
-   * stuck in user code.
-   */
+  /// Makes the next task hang for `nanos` of simulated time before it runs, as if it were stuck in
+  /// user code.
   public void nextStands(long nanos) {
     blockNextNanos = nanos;
   }
 
-  /** Blocks every task for {@code nanos}; 0 turns this off. */
+  /// Blocks every task for `nanos`; 0 turns this off.
   public void eachStands(long nanos) {
     blockEachNanos = nanos;
   }
 
-  /** Unblocks all tasks and stops blocking new ones. */
+  /// Unblocks all tasks and stops blocking new ones.
   public void release() {
     blockNextNanos = 0;
     blockEachNanos = 0;
@@ -144,7 +136,7 @@ public final class StageExecutor extends Event implements Executor {
     return "stage " + stage + ", " + tasks.size() + " tasks";
   }
 
-  /** A task that is delayed as if it were blocked in user code. */
+  /// A task that is delayed as if it were blocked in user code.
   private final class BlockedTask extends Event {
     private final Runnable task;
 

@@ -3,11 +3,9 @@ package io.bowline.raft.testkit.engine;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A running 64-bit hash of each simulator event's time, machine, kind and content. Comparing the
- * hashes of two runs verifies that the simulation is deterministic. It can also write a text line
- * per event.
- */
+/// A running 64-bit hash of each simulator event's time, machine, kind and content. Comparing the
+/// hashes of two runs verifies that the simulation is deterministic. It can also write a text line
+/// per event.
 public final class Trace {
   private long hash = 1;
   private long events;
@@ -17,17 +15,17 @@ public final class Trace {
     this.text = text;
   }
 
-  /** Returns the hash, which is equal for identical runs and almost certainly differs otherwise. */
+  /// Returns the hash, which is equal for identical runs and almost certainly differs otherwise.
   public long hash() {
     return hash;
   }
 
-  /** Returns the number of events so far. */
+  /// Returns the number of events so far.
   public long events() {
     return events;
   }
 
-  /** Returns whether a text trace is being written. If not, callers can skip formatting. */
+  /// Returns whether a text trace is being written. If not, callers can skip formatting.
   public boolean isWritten() {
     return text != null;
   }
@@ -42,12 +40,12 @@ public final class Trace {
     }
   }
 
-  /** Mixes a value into the hash. */
+  /// Mixes a value into the hash.
   void add(long value) {
     hash = Prng.mix(hash * 31 + value);
   }
 
-  /** Writes a line to the text trace, if there is one. The hash is unaffected. */
+  /// Writes a line to the text trace, if there is one. The hash is unaffected.
   public void line(long time, int slot, String what) {
     if (text == null) {
       return;

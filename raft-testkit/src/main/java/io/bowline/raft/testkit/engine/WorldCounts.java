@@ -2,12 +2,12 @@ package io.bowline.raft.testkit.engine;
 
 import java.util.Arrays;
 
-/** Counts each machine's events and sent messages, in constant time per update. Not thread-safe. */
+/// Counts each machine's events and sent messages, in constant time per update. Not thread-safe.
 public final class WorldCounts {
-  /** One more than the number of event kinds, because their codes start at 1. */
+  /// One more than the number of event kinds, because their codes start at 1.
   private static final int KINDS = Event.Kind.values().length + 1;
 
-  /** The number of events per machine and kind, at {@code machineIndex * KINDS + kindCode}. */
+  /// The number of events per machine and kind, at `machineIndex * KINDS + kindCode`.
   private long[] events = new long[8 * KINDS];
 
   private long[] requests = new long[8];
@@ -15,10 +15,10 @@ public final class WorldCounts {
   private long[] bytes = new long[8];
   private long largest;
 
-  /** Creates empty counters, which grow as machines appear. */
+  /// Creates empty counters, which grow as machines appear.
   public WorldCounts() {}
 
-  /** Counts an event, unless it belongs to no machine. */
+  /// Counts an event, unless it belongs to no machine.
   void event(Event event) {
     int slot = event.slot();
     if (slot >= 0) {
@@ -27,7 +27,7 @@ public final class WorldCounts {
     }
   }
 
-  /** Counts a message of {@code length} bytes sent by a node. */
+  /// Counts a message of `length` bytes sent by a node.
   public void sent(int slot, boolean isReply, int length) {
     ensureCapacity(slot);
     requests[slot] += isReply ? 0 : 1;
@@ -36,7 +36,7 @@ public final class WorldCounts {
     largest = Math.max(largest, length);
   }
 
-  /** Returns the size in bytes of the largest message sent in this run. */
+  /// Returns the size in bytes of the largest message sent in this run.
   public long largest() {
     return largest;
   }
@@ -55,7 +55,7 @@ public final class WorldCounts {
     return events[slot * KINDS + kind.code()];
   }
 
-  /** Returns a machine's resource usage so far, combined with the given disk counters. */
+  /// Returns a machine's resource usage so far, combined with the given disk counters.
   public Spent of(int slot, long fsyncs, long readBacks) {
     ensureCapacity(slot);
     return new Spent(

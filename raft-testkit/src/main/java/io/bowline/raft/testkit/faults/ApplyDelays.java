@@ -4,18 +4,16 @@ import io.bowline.raft.testkit.cluster.Cluster;
 import java.util.Map;
 import java.util.TreeMap;
 
-/**
- * Measures how slow each slowed state machine really is. A slowed task waits first and then takes
- * all the entries that have arrived, so a replica with lucky timing applies them promptly.
- */
+/// Measures how slow each slowed state machine really is. A slowed task waits first and then takes
+/// all the entries that have arrived, so a replica with lucky timing applies them promptly.
 final class ApplyDelays {
-  /** An entry may wait 1.2 election timeouts, and the leader samples only at heartbeats. */
+  /// An entry may wait 1.2 election timeouts, and the leader samples only at heartbeats.
   private static final long TOLERATED_NANOS = 1_600_000_000L;
 
   private final Cluster cluster;
   private final long overdueNanos;
 
-  /** When the commit index was first seen to have each value. */
+  /// When the commit index was first seen to have each value.
   private final TreeMap<Long, Long> committedAt = new TreeMap<>();
 
   private final long[] applied;
@@ -42,12 +40,12 @@ final class ApplyDelays {
     }
   }
 
-  /** Returns whether a replica's latest batch came in time, and no later entry is overdue. */
+  /// Returns whether a replica's latest batch came in time, and no later entry is overdue.
   boolean isPrompt(int slot) {
     return wasLastBatchPrompt[slot] && !hasOverdueEntry(slot);
   }
 
-  /** Includes the entries that never reach the state machine, as the commit index does. */
+  /// Includes the entries that never reach the state machine, as the commit index does.
   private long appliedIndex(int slot) {
     return cluster.protocol().applied().latest(slot);
   }

@@ -6,14 +6,14 @@ import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import java.util.SortedSet;
 
-/** The actions of an operator under autopilot. A schedule that contains one turns autopilot on. */
+/// The actions of an operator under autopilot. A schedule that contains one turns autopilot on.
 sealed interface AutopilotFault extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.OPERATOR;
   }
 
-  /** Returns whether the cluster's setting rules the fault out. */
+  /// Returns whether the cluster's setting rules the fault out.
   static boolean excludes(Fault fault, Cluster cluster) {
     // The checks of a fault-free phase assume that only their own operator changes the membership.
     return cluster.hosts().autopilot()
@@ -21,9 +21,7 @@ sealed interface AutopilotFault extends Fault {
         : fault instanceof AutopilotFault;
   }
 
-  /**
-   * Runs the first {@code pods} machines from now on, and stops the others but keeps their data.
-   */
+  /// Runs the first `pods` machines from now on, and stops the others but keeps their data.
   record Scale(int pods) implements AutopilotFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -32,12 +30,10 @@ sealed interface AutopilotFault extends Fault {
     }
   }
 
-  /**
-   * Replaces the list of hosts.
-   *
-   * @param missed the hosts that the new list does not reach
-   * @param order the seed that selects when it reaches each other host
-   */
+  /// Replaces the list of hosts.
+  ///
+  /// @param missed the hosts that the new list does not reach
+  /// @param order the seed that selects when it reaches each other host
   record ListHosts(SortedSet<NodeId> hosts, SortedSet<NodeId> missed, long order)
       implements AutopilotFault {
     @Override
@@ -47,7 +43,7 @@ sealed interface AutopilotFault extends Fault {
     }
   }
 
-  /** Erases a pod's volume as soon as all pods are ready, unless the fault has ended by then. */
+  /// Erases a pod's volume as soon as all pods are ready, unless the fault has ended by then.
   record WipePod(NodeId node) implements AutopilotFault {
     @Override
     public Runnable strike(Cluster cluster) {

@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.faults;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.engine.Prng;
 
-/** Generates faults that disturb bootstrap or later swap a node's data directory. */
+/// Generates faults that disturb bootstrap or later swap a node's data directory.
 final class BootstrapFaultGenerator {
   private static final int ENABLED_SEEDS_PER_TWELVE = 3;
   private static final long SECOND = 1_000_000_000L;
@@ -38,7 +38,7 @@ final class BootstrapFaultGenerator {
     return random.logUniform(lowSeconds * SECOND, highSeconds * SECOND);
   }
 
-  /** Delays the first start of each initial member with probability 1/3. */
+  /// Delays the first start of each initial member with probability 1/3.
   private void startLate() {
     for (int slot = 0; slot < cluster.protocol().bootstrap().initialMemberCount(); slot++) {
       if (random.nextInt(3) == 0) {

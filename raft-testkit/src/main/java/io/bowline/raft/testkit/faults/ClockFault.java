@@ -5,14 +5,14 @@ import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.engine.SimulatedClock;
 import io.bowline.raft.testkit.simulation.FaultArea;
 
-/** Faults that affect a machine's clock. */
+/// Faults that affect a machine's clock.
 public sealed interface ClockFault extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.CLOCK;
   }
 
-  /** Makes a machine's clock drift. A positive rate is fast and a negative rate is slow. */
+  /// Makes a machine's clock drift. A positive rate is fast and a negative rate is slow.
   record ClockRate(NodeId node, long partsPerMillion) implements ClockFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -22,7 +22,7 @@ public sealed interface ClockFault extends Fault {
     }
   }
 
-  /** Suspends a machine, stopping both its process and its monotonic clock. */
+  /// Suspends a machine, stopping both its process and its monotonic clock.
   record Suspend(NodeId node, long nanos) implements ClockFault {
     @Override
     public Runnable strike(Cluster cluster) {

@@ -8,20 +8,16 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/**
- * Faults that hosts must overcome by scrubbing and rebuilding. A schedule that contains one turns
- * rebuilding on.
- */
+/// Faults that hosts must overcome by scrubbing and rebuilding. A schedule that contains one turns
+/// rebuilding on.
 sealed interface CorruptionFault extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.DISK;
   }
 
-  /**
-   * Returns whether a run with rebuilding leaves the fault out, because an operator would have to
-   * undo its damage.
-   */
+  /// Returns whether a run with rebuilding leaves the fault out, because an operator would have to
+  /// undo its damage.
   static boolean excludes(Fault fault) {
     return fault instanceof DamageFault
         || fault instanceof MemberFault
@@ -31,11 +27,9 @@ sealed interface CorruptionFault extends Fault {
         || fault instanceof LeadershipFault.IsolatedWithoutState;
   }
 
-  /**
-   * Flips a bit in a log, snapshot or metadata file, or makes its sector unreadable.
-   *
-   * @param order the seed that selects the bit
-   */
+  /// Flips a bit in a log, snapshot or metadata file, or makes its sector unreadable.
+  ///
+  /// @param order the seed that selects the bit
   record BitRot(NodeId node, boolean badSector, long order) implements CorruptionFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -47,12 +41,10 @@ sealed interface CorruptionFault extends Fault {
     }
   }
 
-  /**
-   * Restarts a node with three flipped bits, which it has no chance to repair from memory.
-   *
-   * @param withoutQuorum whether so many other nodes stay down that the rest have no quorum
-   * @param order the seed that selects the bits
-   */
+  /// Restarts a node with three flipped bits, which it has no chance to repair from memory.
+  ///
+  /// @param withoutQuorum whether so many other nodes stay down that the rest have no quorum
+  /// @param order the seed that selects the bits
   record RestartCorrupt(NodeId node, boolean withoutQuorum, long order) implements CorruptionFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -68,11 +60,9 @@ sealed interface CorruptionFault extends Fault {
     }
   }
 
-  /**
-   * Makes reads of intact files fail with the given probability.
-   *
-   * @param restarts whether the node restarts first, so that its recovery meets the errors
-   */
+  /// Makes reads of intact files fail with the given probability.
+  ///
+  /// @param restarts whether the node restarts first, so that its recovery meets the errors
   record ReadErrors(NodeId node, double rate, boolean restarts) implements CorruptionFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -89,7 +79,7 @@ sealed interface CorruptionFault extends Fault {
     }
   }
 
-  /** Restarts a node whose first read of its intact identity file returns one wrong bit. */
+  /// Restarts a node whose first read of its intact identity file returns one wrong bit.
   record GarbledRead(NodeId node) implements CorruptionFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -105,7 +95,7 @@ sealed interface CorruptionFault extends Fault {
     }
   }
 
-  /** Crashes nodes at the steps of repairs and rebuilds, each with the given probability. */
+  /// Crashes nodes at the steps of repairs and rebuilds, each with the given probability.
   record CrashesWhileHealing(double rate) implements CorruptionFault {
     @Override
     public Runnable strike(Cluster cluster) {

@@ -4,7 +4,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.testkit.engine.Prng;
 import org.jspecify.annotations.Nullable;
 
-/** Generates the {@link CorruptionFault}s of a run whose hosts rebuild from their peers. */
+/// Generates the [CorruptionFault]s of a run whose hosts rebuild from their peers.
 final class CorruptionFaultGenerator {
   private static final long SECOND = 1_000_000_000L;
 
@@ -39,7 +39,7 @@ final class CorruptionFaultGenerator {
     return random.logUniform(lowSeconds * SECOND, highSeconds * SECOND);
   }
 
-  /** Usually returns the previous victim, because only a minority may be corrupt at once. */
+  /// Usually returns the previous victim, because only a minority may be corrupt at once.
   private NodeId pickVictim() {
     if (victim == null || random.nextInt(4) == 0) {
       victim = generator.pickTarget();

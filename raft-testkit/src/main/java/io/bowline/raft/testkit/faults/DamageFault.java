@@ -11,24 +11,20 @@ import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.simulation.FaultArea;
 
-/**
- * Faults that destroy, roll back or corrupt durable data. They are injected only if Raft can be
- * expected to survive the damage (docs/development.md): the intact disks must still form a quorum,
- * and every quorum must include a copy of the lost data.
- */
+/// Faults that destroy, roll back or corrupt durable data. They are injected only if Raft can be
+/// expected to survive the damage (docs/development.md): the intact disks must still form a quorum,
+/// and every quorum must include a copy of the lost data.
 sealed interface DamageFault extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.DISK;
   }
 
-  /** Returns the node whose disk is damaged. */
+  /// Returns the node whose disk is damaged.
   NodeId node();
 
-  /**
-   * Erases a disk. The node restarts as a new replica, which is not a member and does not count
-   * towards a quorum.
-   */
+  /// Erases a disk. The node restarts as a new replica, which is not a member and does not count
+  /// towards a quorum.
   record Wipe(NodeId node) implements DamageFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -51,10 +47,8 @@ sealed interface DamageFault extends Fault {
     }
   }
 
-  /**
-   * Copies a disk, restarts the node twice, and restores the copy when the fault ends. The node
-   * loses all later data, including its record of those restarts.
-   */
+  /// Copies a disk, restarts the node twice, and restores the copy when the fault ends. The node
+  /// loses all later data, including its record of those restarts.
   record OldCopy(NodeId node) implements DamageFault {
     private static final long STEP_NANOS = 200_000_000;
 
@@ -101,7 +95,7 @@ sealed interface DamageFault extends Fault {
     }
   }
 
-  /** Replaces a disk with a copy of another node's disk. The node must refuse to start. */
+  /// Replaces a disk with a copy of another node's disk. The node must refuse to start.
   record CloneOf(NodeId node, NodeId other) implements DamageFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -120,13 +114,11 @@ sealed interface DamageFault extends Fault {
     }
   }
 
-  /**
-   * Corrupts a block of the log that is known to have been fsynced, so recovery cannot dismiss the
-   * damage as an incomplete last write. The node must not start with entries missing.
-   *
-   * @param how 0 for flipped bits, 1 for zeros, 2 for a misdirected write
-   * @param order the seed that selects the block
-   */
+  /// Corrupts a block of the log that is known to have been fsynced, so recovery cannot dismiss the
+  /// damage as an incomplete last write. The node must not start with entries missing.
+  ///
+  /// @param how 0 for flipped bits, 1 for zeros, 2 for a misdirected write
+  /// @param order the seed that selects the block
   record Rot(NodeId node, int how, long order) implements DamageFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -143,13 +135,11 @@ sealed interface DamageFault extends Fault {
     }
   }
 
-  /**
-   * Simulates a disk that wrote a log block at the wrong offset, on a running node. The block
-   * overwrites another one, and its intended location is empty. The node must use the contents of
-   * neither location, and must not restart with entries missing.
-   *
-   * @param order the seed that selects the blocks
-   */
+  /// Simulates a disk that wrote a log block at the wrong offset, on a running node. The block
+  /// overwrites another one, and its intended location is empty. The node must use the contents of
+  /// neither location, and must not restart with entries missing.
+  ///
+  /// @param order the seed that selects the blocks
   record Misdirected(NodeId node, long order) implements DamageFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -165,15 +155,13 @@ sealed interface DamageFault extends Fault {
     }
   }
 
-  /**
-   * Cuts the power during a write and corrupts other sectors of the 4096-byte pages being written.
-   * If log blocks are page-aligned, those sectors hold no durable data. Otherwise the durable tail
-   * of the log, including overwrites, may be lost. Recovery cannot distinguish that from a torn
-   * write, so it counts as a restored old copy.
-   *
-   * @param stallNanos how long fsync stalls before the power cut
-   * @param survival the probability that an unsynced sector survives
-   */
+  /// Cuts the power during a write and corrupts other sectors of the 4096-byte pages being written.
+  /// If log blocks are page-aligned, those sectors hold no durable data. Otherwise the durable tail
+  /// of the log, including overwrites, may be lost. Recovery cannot distinguish that from a torn
+  /// write, so it counts as a restored old copy.
+  ///
+  /// @param stallNanos how long fsync stalls before the power cut
+  /// @param survival the probability that an unsynced sector survives
   record SpoiltNeighbour(NodeId node, long stallNanos, double survival) implements DamageFault {
     private static final double CORRUPTION_PROBABILITY = 0.5;
 
@@ -206,10 +194,8 @@ sealed interface DamageFault extends Fault {
     }
   }
 
-  /**
-   * Corrupts one of the two stored copies of the term and vote. Recovery must use the other. Does
-   * nothing in a host directory, whose log holds the only copy.
-   */
+  /// Corrupts one of the two stored copies of the term and vote. Recovery must use the other. Does
+  /// nothing in a host directory, whose log holds the only copy.
   record BallotRot(NodeId node, boolean copy, long order) implements DamageFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -225,10 +211,8 @@ sealed interface DamageFault extends Fault {
       return () -> cluster.restart(slot);
     }
 
-    /**
-     * Corrupts one random byte in one of the two files that store the term and vote. {@code copy}
-     * selects the file.
-     */
+    /// Corrupts one random byte in one of the two files that store the term and vote. `copy`
+    /// selects the file.
     private void corrupt(Cluster cluster, SimulatedDisk disk, Prng random) {
       SimulatedFile file = disk.fileAt(cluster.layout().ballotFiles().get(copy ? 1 : 0));
       if (file != null && file.size() > 0) {

@@ -9,22 +9,18 @@ import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.simulation.FaultArea;
 
-/**
- * Faults that test bootstrap and replica identity: late first starts, and restored or swapped data
- * directories.
- */
+/// Faults that test bootstrap and replica identity: late first starts, and restored or swapped data
+/// directories.
 public sealed interface DirectoryFault extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.DISK;
   }
 
-  /** Returns the node that owns the data directory. */
+  /// Returns the node that owns the data directory.
   NodeId node();
 
-  /**
-   * Delays a node's first start by the given nanoseconds. Has no effect if it has already started.
-   */
+  /// Delays a node's first start by the given nanoseconds. Has no effect if it has already started.
   record StartsLate(NodeId node, long nanos) implements DirectoryFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -36,15 +32,13 @@ public sealed interface DirectoryFault extends Fault {
     }
   }
 
-  /**
-   * Restores an outdated backup of a data directory, provided that the group can tolerate the data
-   * loss.
-   *
-   * @param starts the number of restarts between backup and restore
-   * @param running if true, copies the files as the running process sees them; if false, copies the
-   *     disk of the stopped node and restarts the restored copy until its restart counter overtakes
-   *     the original's
-   */
+  /// Restores an outdated backup of a data directory, provided that the group can tolerate the data
+  /// loss.
+  ///
+  /// @param starts the number of restarts between backup and restore
+  /// @param running if true, copies the files as the running process sees them; if false, copies
+  ///   the disk of the stopped node and restarts the restored copy until its restart counter
+  ///   overtakes the original's
   record CopyDirectory(NodeId node, int starts, boolean running) implements DirectoryFault {
     private static final long STEP_NANOS = 150_000_000;
 
@@ -108,11 +102,9 @@ public sealed interface DirectoryFault extends Fault {
     }
   }
 
-  /**
-   * Runs a node on an empty data directory for the given nanoseconds, then restores its original
-   * directory. The node ID alone cannot distinguish the two replicas. Injected only if the group
-   * can tolerate a lost disk.
-   */
+  /// Runs a node on an empty data directory for the given nanoseconds, then restores its original
+  /// directory. The node ID alone cannot distinguish the two replicas. Injected only if the group
+  /// can tolerate a lost disk.
   record Flip(NodeId node, long nanos) implements DirectoryFault {
     @Override
     public Runnable strike(Cluster cluster) {

@@ -6,14 +6,14 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Faults that make disk operations stall or fail. */
+/// Faults that make disk operations stall or fail.
 public sealed interface DiskFault extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.DISK;
   }
 
-  /** Stalls every fsync on a machine for the given nanoseconds. */
+  /// Stalls every fsync on a machine for the given nanoseconds.
   record DiskStall(NodeId node, long nanos) implements DiskFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -22,7 +22,7 @@ public sealed interface DiskFault extends Fault {
     }
   }
 
-  /** Fails a machine's next fsync. The affected data may remain readable without being durable. */
+  /// Fails a machine's next fsync. The affected data may remain readable without being durable.
   record ForceFailure(NodeId node) implements DiskFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -35,7 +35,7 @@ public sealed interface DiskFault extends Fault {
     }
   }
 
-  /** Fails a machine's next write, possibly after some sectors were written. */
+  /// Fails a machine's next write, possibly after some sectors were written.
   record WriteFailure(NodeId node) implements DiskFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -48,9 +48,7 @@ public sealed interface DiskFault extends Fault {
     }
   }
 
-  /**
-   * Exhausts a machine's file handles, so no file can be opened or created until the fault ends.
-   */
+  /// Exhausts a machine's file handles, so no file can be opened or created until the fault ends.
   record NoHandles(NodeId node) implements DiskFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -63,7 +61,7 @@ public sealed interface DiskFault extends Fault {
     }
   }
 
-  /** Fills a machine's disk, so no file can be created or extended until the fault ends. */
+  /// Fills a machine's disk, so no file can be created or extended until the fault ends.
   record DiskFull(NodeId node) implements DiskFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -81,7 +79,7 @@ public sealed interface DiskFault extends Fault {
     }
   }
 
-  /** Fills the disks of all machines at one instant. See {@link DiskFull}. */
+  /// Fills the disks of all machines at one instant. See [DiskFull].
   record AllDisksFull() implements DiskFault {
     @Override
     public Runnable strike(Cluster cluster) {

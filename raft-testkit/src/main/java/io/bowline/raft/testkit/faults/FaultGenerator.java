@@ -10,16 +10,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 
-/**
- * Generates a run's faults from its seed. Each seed enables a random subset of the fault kinds,
- * each with its own frequency and targets. This is swarm testing: enabling every kind in every run
- * would hide bugs. See docs/development.md.
- */
+/// Generates a run's faults from its seed. Each seed enables a random subset of the fault kinds,
+/// each with its own frequency and targets. This is swarm testing: enabling every kind in every run
+/// would hide bugs. See docs/development.md.
 final class FaultGenerator {
   private static final long SECOND = 1_000_000_000L;
   private static final long MILLI = 1_000_000L;
 
-  /** A duration longer than any run, for faults that stay active until the run ends all faults. */
+  /// A duration longer than any run, for faults that stay active until the run ends all faults.
   static final long WHOLE_RUN = 3_600 * SECOND;
 
   private final Simulation simulation;
@@ -225,10 +223,8 @@ final class FaultGenerator {
     return random.logUniform(lowSeconds * SECOND, highSeconds * SECOND);
   }
 
-  /**
-   * If {@code enabled}, injects faults from the supplier at random intervals that average {@code
-   * meanNanos}. Each lasts between {@code minSeconds} and {@code maxSeconds}.
-   */
+  /// If `enabled`, injects faults from the supplier at random intervals that average `meanNanos`.
+  /// Each lasts between `minSeconds` and `maxSeconds`.
   void injectRepeatedly(
       boolean enabled,
       long meanNanos,
@@ -275,10 +271,8 @@ final class FaultGenerator {
     return random.logUniform((long) (minSeconds * SECOND), (long) (maxSeconds * SECOND));
   }
 
-  /**
-   * Picks the node for a fault to hit. Chooses the leader half of the time, because a uniform
-   * choice would hit it too rarely.
-   */
+  /// Picks the node for a fault to hit. Chooses the leader half of the time, because a uniform
+  /// choice would hit it too rarely.
   NodeId pickTarget() {
     int leader = cluster.leaderSlot();
     return leader >= 0 && random.nextBoolean() ? cluster.id(leader) : randomNode();

@@ -5,28 +5,22 @@ import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * A list of timed faults, which one run can record and another can replay. Regression tests should
- * store a schedule, because any change in the use of random numbers changes the faults that a seed
- * generates.
- *
- * @param strikes the fault injections in time order
- */
+/// A list of timed faults, which one run can record and another can replay. Regression tests should
+/// store a schedule, because any change in the use of random numbers changes the faults that a seed
+/// generates.
+///
+/// @param strikes the fault injections in time order
 public record FaultSchedule(List<Strike> strikes) {
-  /**
-   * One fault injection.
-   *
-   * @param atNanos the injection time, in virtual nanoseconds since the run started
-   * @param fault the fault to inject
-   * @param lengthNanos the nanoseconds until the fault is undone, unless the cluster is healed
-   *     first
-   */
+  /// One fault injection.
+  ///
+  /// @param atNanos the injection time, in virtual nanoseconds since the run started
+  /// @param fault the fault to inject
+  /// @param lengthNanos the nanoseconds until the fault is undone, unless the cluster is healed
+  ///   first
   public record Strike(long atNanos, Fault fault, long lengthNanos) {
-    /**
-     * Validates the times.
-     *
-     * @throws IllegalArgumentException if either time is negative
-     */
+    /// Validates the times.
+    ///
+    /// @throws IllegalArgumentException if either time is negative
     public Strike {
       if (atNanos < 0 || lengthNanos < 0) {
         throw new IllegalArgumentException(
@@ -34,27 +28,25 @@ public record FaultSchedule(List<Strike> strikes) {
       }
     }
 
-    /** Returns this injection as a line of {@link FaultSchedule#format}. */
+    /// Returns this injection as a line of [FaultSchedule#format].
     @Override
     public String toString() {
       return seconds(atNanos) + " for " + seconds(lengthNanos) + " " + FaultTextCodec.format(fault);
     }
   }
 
-  /** Copies the list. */
+  /// Copies the list.
   public FaultSchedule {
     strikes = List.copyOf(strikes);
   }
 
-  /** Returns an empty schedule. */
+  /// Returns an empty schedule.
   public static FaultSchedule none() {
     return new FaultSchedule(List.of());
   }
 
-  /**
-   * Formats one line per fault, such as {@code 12.345678s for 2.5s Partition side=n1,n2 out=true
-   * in=false}.
-   */
+  /// Formats one line per fault, such as `12.345678s for 2.5s Partition side=n1,n2 out=true
+  /// in=false`.
   public String format() {
     StringBuilder text = new StringBuilder();
     for (Strike strike : strikes) {
@@ -63,12 +55,10 @@ public record FaultSchedule(List<Strike> strikes) {
     return text.toString();
   }
 
-  /**
-   * Parses the output of {@link #format}, ignoring a byte order mark, blank lines, extra spaces and
-   * comments from {@code #} to the end of a line. Times may have any unit, such as {@code 500ms}.
-   *
-   * @throws IllegalArgumentException if a line is malformed; the message quotes the line
-   */
+  /// Parses the output of [#format], ignoring a byte order mark, blank lines, extra spaces and
+  /// comments from `#` to the end of a line. Times may have any unit, such as `500ms`.
+  ///
+  /// @throws IllegalArgumentException if a line is malformed; the message quotes the line
   public static FaultSchedule parse(String text) {
     List<Strike> strikes = new ArrayList<>();
     for (String line : text.replaceFirst("^\\uFEFF", "").lines().toList()) {

@@ -12,14 +12,12 @@ import java.util.Map;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/**
- * Converts faults to and from text. It reflects on record components, so new faults need no code
- * here.
- */
+/// Converts faults to and from text. It reflects on record components, so new faults need no code
+/// here.
 final class FaultTextCodec {
   private FaultTextCodec() {}
 
-  /** Formats a fault, for example as {@code Partition side=n1,n2 out=true in=false}. */
+  /// Formats a fault, for example as `Partition side=n1,n2 out=true in=false`.
   static String format(Fault fault) {
     StringBuilder text = new StringBuilder(fault.kind());
     for (RecordComponent component : fault.getClass().getRecordComponents()) {
@@ -29,10 +27,8 @@ final class FaultTextCodec {
     return text.toString();
   }
 
-  /**
-   * Returns whether every node and client that the fault names exists. Minimizing a failed run may
-   * have made the cluster smaller than when the fault was recorded.
-   */
+  /// Returns whether every node and client that the fault names exists. Minimizing a failed run may
+  /// have made the cluster smaller than when the fault was recorded.
   static boolean targetsExist(Fault fault, Cluster cluster) {
     for (RecordComponent component : fault.getClass().getRecordComponents()) {
       Object value = value(component, fault);
@@ -60,7 +56,7 @@ final class FaultTextCodec {
         : String.valueOf(value);
   }
 
-  /** Parses the output of {@link #format}. */
+  /// Parses the output of [#format].
   static Fault parse(String text) {
     String[] parts = text.split(" ", -1);
     Class<?> type = type(parts[0]);

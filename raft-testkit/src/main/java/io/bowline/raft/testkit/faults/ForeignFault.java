@@ -13,25 +13,21 @@ import io.bowline.raft.testkit.service.Seam;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import io.bowline.raft.testkit.simulation.Thrown;
 
-/**
- * Faults in user code: the state machine, codecs, listener, metrics sink, callbacks and callback
- * executor. A failure must affect only the call concerned. If {@code apply} throws, only that node
- * may halt, and it must report the real cause.
- */
+/// Faults in user code: the state machine, codecs, listener, metrics sink, callbacks and callback
+/// executor. A failure must affect only the call concerned. If `apply` throws, only that node may
+/// halt, and it must report the real cause.
 public sealed interface ForeignFault extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.FOREIGN;
   }
 
-  /** Returns the target node. */
+  /// Returns the target node.
   NodeId node();
 
-  /**
-   * Makes the next calls to an extension point throw.
-   *
-   * @param times the number of calls affected
-   */
+  /// Makes the next calls to an extension point throw.
+  ///
+  /// @param times the number of calls affected
   record ForeignThrows(NodeId node, Seam seam, Thrown what, int times) implements ForeignFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -41,11 +37,9 @@ public sealed interface ForeignFault extends Fault {
     }
   }
 
-  /**
-   * Makes the next calls to an extension point leave their thread interrupted.
-   *
-   * @param times the number of calls affected
-   */
+  /// Makes the next calls to an extension point leave their thread interrupted.
+  ///
+  /// @param times the number of calls affected
   record ForeignInterrupts(NodeId node, Seam seam, int times) implements ForeignFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -55,11 +49,9 @@ public sealed interface ForeignFault extends Fault {
     }
   }
 
-  /**
-   * Makes the callback executor reject its next tasks.
-   *
-   * @param times the number of tasks to reject
-   */
+  /// Makes the callback executor reject its next tasks.
+  ///
+  /// @param times the number of tasks to reject
   record ExecutorRejects(NodeId node, int times) implements ForeignFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -69,12 +61,10 @@ public sealed interface ForeignFault extends Fault {
     }
   }
 
-  /**
-   * Blocks the node's next call to user code for the given nanoseconds, occupying the simulated
-   * thread that made it. The call takes effect when it unblocks.
-   *
-   * @param inCallback true to block a listener or callback, false to block the state machine
-   */
+  /// Blocks the node's next call to user code for the given nanoseconds, occupying the simulated
+  /// thread that made it. The call takes effect when it unblocks.
+  ///
+  /// @param inCallback true to block a listener or callback, false to block the state machine
   record ForeignBlocks(NodeId node, boolean inCallback, long nanos) implements ForeignFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -112,7 +102,7 @@ public sealed interface ForeignFault extends Fault {
     return !cluster.isHealed() && environment.stage(Stage.APPLY).stands();
   }
 
-  /** Makes the state machine take the given nanoseconds for each batch or query. */
+  /// Makes the state machine take the given nanoseconds for each batch or query.
   record SlowApply(NodeId node, long nanos) implements ForeignFault {
     @Override
     public Runnable strike(Cluster cluster) {

@@ -6,17 +6,13 @@ import io.bowline.raft.testkit.engine.Simulation;
 import java.util.Set;
 import java.util.TreeSet;
 
-/**
- * Keeps a node out of replication until it needs a snapshot. Meanwhile the leader is made to write
- * entries and compact its log past the node's last index.
- */
+/// Keeps a node out of replication until it needs a snapshot. Meanwhile the leader is made to write
+/// entries and compact its log past the node's last index.
 final class LaggingFollowerScenario {
   private static final long POLL_NANOS = 100_000_000;
 
-  /**
-   * How long the scenario waits for the leader to compact its log before giving up. A stalled group
-   * or a full disk can prevent compaction indefinitely.
-   */
+  /// How long the scenario waits for the leader to compact its log before giving up. A stalled
+  /// group or a full disk can prevent compaction indefinitely.
   private static final long TIMEOUT_NANOS = 10_000_000_000L;
 
   private final Cluster cluster;
@@ -33,10 +29,8 @@ final class LaggingFollowerScenario {
     this.endsAt = cluster.simulation().now() + TIMEOUT_NANOS;
   }
 
-  /**
-   * Returns whether the scenario can start: the node is a member, the running nodes form a quorum
-   * without it, and no other such scenario is in progress.
-   */
+  /// Returns whether the scenario can start: the node is a member, the running nodes form a quorum
+  /// without it, and no other such scenario is in progress.
   private static boolean isPossible(Cluster cluster, int slot) {
     return cluster.nodes().stream().noneMatch(node -> node.diskCrash().awaitsTransfer())
         && !cluster.protocol().bootstrap().isNonMember(slot)
@@ -46,13 +40,11 @@ final class LaggingFollowerScenario {
             .isQuorum(other -> other != slot && cluster.node(other).isUp());
   }
 
-  /**
-   * Crashes the node if the group can spare it. The scenario ends early if something else restarts
-   * the node.
-   *
-   * @param armFault sets up the fault for the coming snapshot transfer
-   * @return a no-op, because the scenario ends itself once the node needs a snapshot
-   */
+  /// Crashes the node if the group can spare it. The scenario ends early if something else restarts
+  /// the node.
+  ///
+  /// @param armFault sets up the fault for the coming snapshot transfer
+  /// @return a no-op, because the scenario ends itself once the node needs a snapshot
   static Runnable startByCrash(Cluster cluster, int slot, Runnable armFault) {
     if (isPossible(cluster, slot)) {
       armFault.run();
@@ -62,10 +54,8 @@ final class LaggingFollowerScenario {
     return () -> {};
   }
 
-  /**
-   * Like {@link #startByCrash}, but blocks the node's incoming messages, and optionally its
-   * outgoing ones, instead of crashing it.
-   */
+  /// Like [#startByCrash], but blocks the node's incoming messages, and optionally its outgoing
+  /// ones, instead of crashing it.
   static Runnable startByPartition(Cluster cluster, int slot, boolean canSend, Runnable armFault) {
     if (isPossible(cluster, slot)) {
       armFault.run();

@@ -7,23 +7,19 @@ import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.FaultArea;
 
-/**
- * Multi-step fault scenarios aimed at leaders and candidates. Like {@link StormFault}, they look up
- * the current leader at injection time.
- */
+/// Multi-step fault scenarios aimed at leaders and candidates. Like [StormFault], they look up the
+/// current leader at injection time.
 sealed interface LeaderStorm extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.NODE;
   }
 
-  /**
-   * Partitions the leader from its peers, but not from clients, until a new leader has had time to
-   * commit. The old leader then rejoins with a longer log from an older term (§5.4.1).
-   *
-   * @param kills whether the new leader crashes before the old one rejoins
-   * @param leadNanos how long the new leader serves first
-   */
+  /// Partitions the leader from its peers, but not from clients, until a new leader has had time to
+  /// commit. The old leader then rejoins with a longer log from an older term (§5.4.1).
+  ///
+  /// @param kills whether the new leader crashes before the old one rejoins
+  /// @param leadNanos how long the new leader serves first
   record LongTail(boolean kills, long leadNanos) implements LeaderStorm {
     private static final long POLL_NANOS = 20_000_000;
 
@@ -103,16 +99,14 @@ sealed interface LeaderStorm extends Fault {
     }
   }
 
-  /**
-   * Freezes the running leader's clock and partitions it into a minority. Its timeouts never
-   * expire, so only the heartbeat round that confirms leadership prevents stale reads (thesis
-   * §6.4). The partition heals before the clock resumes.
-   *
-   * @param nanos how long the clock is frozen
-   * @param answersLate whether replies to the last heartbeats are delayed until the partition
-   *     heals; they must not confirm reads that arrived in the meantime
-   * @param order the seed that selects the minority
-   */
+  /// Freezes the running leader's clock and partitions it into a minority. Its timeouts never
+  /// expire, so only the heartbeat round that confirms leadership prevents stale reads (thesis
+  /// §6.4). The partition heals before the clock resumes.
+  ///
+  /// @param nanos how long the clock is frozen
+  /// @param answersLate whether replies to the last heartbeats are delayed until the partition
+  ///   heals; they must not confirm reads that arrived in the meantime
+  /// @param order the seed that selects the minority
   record StoodClock(long nanos, boolean answersLate, long order) implements LeaderStorm {
     private static final long ROUNDS_NANOS = 250_000_000;
 
@@ -137,7 +131,7 @@ sealed interface LeaderStorm extends Fault {
       return () -> {};
     }
 
-    /** Selects a random minority that includes the leader. */
+    /// Selects a random minority that includes the leader.
     private boolean[] minority(int size, int leader) {
       boolean[] minority = new boolean[size];
       minority[leader] = true;
@@ -180,17 +174,15 @@ sealed interface LeaderStorm extends Fault {
     }
   }
 
-  /**
-   * Makes three successive leaders write at the same indexes. The first is partitioned away with
-   * uncommitted entries, and the second as soon as it is elected. The partition heals after a third
-   * election. Clients reach all nodes throughout.
-   *
-   * <p>If the first leader shares the second's partition, its log tail is overwritten twice.
-   * Otherwise it may be re-elected, so that entries of an older term replace newer ones (§5.4.2).
-   *
-   * @param leadNanos how long the third leader serves before the partition heals
-   * @param order the seed that selects the nodes partitioned with the first two leaders
-   */
+  /// Makes three successive leaders write at the same indexes. The first is partitioned away with
+  /// uncommitted entries, and the second as soon as it is elected. The partition heals after a
+  /// third election. Clients reach all nodes throughout.
+  ///
+  /// If the first leader shares the second's partition, its log tail is overwritten twice.
+  /// Otherwise it may be re-elected, so that entries of an older term replace newer ones (§5.4.2).
+  ///
+  /// @param leadNanos how long the third leader serves before the partition heals
+  /// @param order the seed that selects the nodes partitioned with the first two leaders
   record ThreeLeaders(long leadNanos, long order) implements LeaderStorm {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -203,7 +195,7 @@ sealed interface LeaderStorm extends Fault {
       return scenario::end;
     }
 
-    /** Partitions each successive leader from the majority. */
+    /// Partitions each successive leader from the majority.
     private static final class ThreeLeadersScenario implements SimulatedNetwork.Observer {
       private final Cluster cluster;
       private final int first;
@@ -235,15 +227,13 @@ sealed interface LeaderStorm extends Fault {
         write(first);
       }
 
-      /** Gives a leader that is cut off uncommitted entries, even if no client finds it. */
+      /// Gives a leader that is cut off uncommitted entries, even if no client finds it.
       private void write(int leader) {
         cluster.node(leader).triggerCompaction();
       }
 
-      /**
-       * Detects each new leader by the first message that it sends, so that the second leader can
-       * be cut off before that message reaches every node.
-       */
+      /// Detects each new leader by the first message that it sends, so that the second leader can
+      /// be cut off before that message reaches every node.
       @Override
       public void sent(int from, int to, Message message) {
         if (side[from] || from == leading || cluster.leaderSlot() != from || leaders == 3) {
@@ -280,17 +270,15 @@ sealed interface LeaderStorm extends Fault {
     }
   }
 
-  /**
-   * Tests that a vote survives a restart (§5.2). Two nodes are partitioned from each other, and the
-   * rest are paused until both are ready to campaign in the same term. Each voter crashes right
-   * after granting its vote, and the other candidate asks it after the restart. Half of the time,
-   * the vote replies are lost too.
-   *
-   * @param sleepNanos the length of the pause; above two election timeouts, so that both candidates
-   *     are waiting
-   * @param downNanos how long each voter stays down
-   * @param order the seed that selects the candidates
-   */
+  /// Tests that a vote survives a restart (§5.2). Two nodes are partitioned from each other, and
+  /// the rest are paused until both are ready to campaign in the same term. Each voter crashes
+  /// right after granting its vote, and the other candidate asks it after the restart. Half of the
+  /// time, the vote replies are lost too.
+  ///
+  /// @param sleepNanos the length of the pause; above two election timeouts, so that both
+  ///   candidates are waiting
+  /// @param downNanos how long each voter stays down
+  /// @param order the seed that selects the candidates
   record SecondVote(long sleepNanos, long downNanos, long order) implements LeaderStorm {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -323,7 +311,7 @@ sealed interface LeaderStorm extends Fault {
       cluster.network().block(other, one, blocked);
     }
 
-    /** Crashes each voter once, as soon as it grants a vote. */
+    /// Crashes each voter once, as soon as it grants a vote.
     private static final class VoterCrasher implements SimulatedNetwork.Observer {
       private final Cluster cluster;
       private final int one;
@@ -371,7 +359,7 @@ sealed interface LeaderStorm extends Fault {
     }
   }
 
-  /** Blocks or unblocks all links between the given nodes and the remaining nodes. */
+  /// Blocks or unblocks all links between the given nodes and the remaining nodes.
   private static void block(Cluster cluster, boolean[] side, boolean blocked) {
     for (int from = 0; from < side.length; from++) {
       for (int to = 0; to < side.length; to++) {

@@ -9,68 +9,64 @@ import java.time.Duration;
 import java.util.List;
 import java.util.SortedSet;
 
-/**
- * Faults involving leadership transfers, priorities, leases and false reports that the leader has
- * exited.
- */
+/// Faults involving leadership transfers, priorities, leases and false reports that the leader has
+/// exited.
 public sealed interface LeadershipFault extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.OPERATOR;
   }
 
-  /** Selects the target of a leadership transfer and the node that receives the request. */
+  /// Selects the target of a leadership transfer and the node that receives the request.
   enum Aim {
-    /** Asks the leader to transfer leadership to another voter. */
+    /// Asks the leader to transfer leadership to another voter.
     VOTER,
-    /** Requests a transfer without naming a target, so the leader chooses its successor. */
+    /// Requests a transfer without naming a target, so the leader chooses its successor.
     BEST,
-    /** Targets a random machine, which may be the leader itself, a learner or a non-member. */
+    /// Targets a random machine, which may be the leader itself, a learner or a non-member.
     ANY_MACHINE,
-    /** Targets an unknown node ID. */
+    /// Targets an unknown node ID.
     NOBODY,
-    /** Asks a random node, which need not be the leader, to transfer leadership to a voter. */
+    /// Asks a random node, which need not be the leader, to transfer leadership to a voter.
     AT_ANY_NODE
   }
 
-  /** The fault injected during a leadership transfer. */
+  /// The fault injected during a leadership transfer.
   enum Mishap {
-    /** No fault is injected. */
+    /// No fault is injected.
     NONE,
-    /** A second transfer is requested. */
+    /// A second transfer is requested.
     SECOND_ONE,
-    /** The successor's process is killed. */
+    /// The successor's process is killed.
     SUCCESSOR_DIES,
-    /** The leader's process is killed. */
+    /// The leader's process is killed.
     LEADER_DIES,
-    /** The successor is cut off from the other nodes. */
+    /// The successor is cut off from the other nodes.
     SUCCESSOR_CUT_OFF,
-    /** The leader is partitioned from the other nodes, but not from clients. */
+    /// The leader is partitioned from the other nodes, but not from clients.
     LEADER_CUT_OFF,
-    /** Messages from the leader to the successor are delayed until the fault ends. */
+    /// Messages from the leader to the successor are delayed until the fault ends.
     WORDS_LATE,
-    /** Messages from the successor to all other nodes are delayed until the fault ends. */
+    /// Messages from the successor to all other nodes are delayed until the fault ends.
     REQUESTS_LATE
   }
 
-  /** The fault that repeatedly hits a node after it has been made the preferred leader. */
+  /// The fault that repeatedly hits a node after it has been made the preferred leader.
   enum Vice {
-    /** The node stays healthy. */
+    /// The node stays healthy.
     NONE,
-    /** The node repeatedly crashes and restarts. */
+    /// The node repeatedly crashes and restarts.
     CRASH_LOOP,
-    /** The node's process pauses repeatedly. */
+    /// The node's process pauses repeatedly.
     PAUSES,
-    /** The node's disk stalls repeatedly. */
+    /// The node's disk stalls repeatedly.
     STALLS
   }
 
-  /**
-   * Requests a leadership transfer and injects a fault during it.
-   *
-   * @param order the seed that selects the nodes and when the fault occurs: immediately, at the
-   *     first {@code Release}, or at {@code TimeoutNow}
-   */
+  /// Requests a leadership transfer and injects a fault during it.
+  ///
+  /// @param order the seed that selects the nodes and when the fault occurs: immediately, at the
+  ///   first `Release`, or at `TimeoutNow`
   record Transfer(Aim aim, Mishap mishap, long order) implements LeadershipFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -78,12 +74,10 @@ public sealed interface LeadershipFault extends Fault {
     }
   }
 
-  /**
-   * Permanently sets a member's leadership priority, and disrupts that member repeatedly until the
-   * fault ends.
-   *
-   * @param gapNanos the interval between disruptions, each of which lasts a third of the interval
-   */
+  /// Permanently sets a member's leadership priority, and disrupts that member repeatedly until the
+  /// fault ends.
+  ///
+  /// @param gapNanos the interval between disruptions, each of which lasts a third of the interval
   record Prefer(NodeId node, int priority, Vice vice, long gapNanos) implements LeadershipFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -119,12 +113,10 @@ public sealed interface LeadershipFault extends Fault {
     }
   }
 
-  /**
-   * Tests that a follower's lease promise (not to vote for another node while the leader's lease
-   * lasts) survives a restart. The given node is partitioned from the leader until it requests
-   * pre-votes. The other followers are then also partitioned from the leader and restarted, so only
-   * their earlier promises stop them from voting.
-   */
+  /// Tests that a follower's lease promise (not to vote for another node while the leader's lease
+  /// lasts) survives a restart. The given node is partitioned from the leader until it requests
+  /// pre-votes. The other followers are then also partitioned from the leader and restarted, so
+  /// only their earlier promises stop them from voting.
   record StartInPromise(NodeId node) implements LeadershipFault {
     private static final int TIMEOUTS = 2;
     private static final long DRAIN_NANOS = 300_000_000L;
@@ -160,11 +152,9 @@ public sealed interface LeadershipFault extends Fault {
     }
   }
 
-  /**
-   * Tests that a voter respects the leader's lease even after losing its snapshots, which were its
-   * only record that the group uses leases. The voter restarts during a lease while another
-   * follower asks for its vote.
-   */
+  /// Tests that a voter respects the leader's lease even after losing its snapshots, which were its
+  /// only record that the group uses leases. The voter restarts during a lease while another
+  /// follower asks for its vote.
   record LostLeaseBound(NodeId node) implements LeadershipFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -172,10 +162,8 @@ public sealed interface LeadershipFault extends Fault {
     }
   }
 
-  /**
-   * Restarts a follower with all snapshots corrupt, and partitions it before the leader can send it
-   * one. The run fails if that follower starts an election.
-   */
+  /// Restarts a follower with all snapshots corrupt, and partitions it before the leader can send
+  /// it one. The run fails if that follower starts an election.
   record IsolatedWithoutState() implements LeadershipFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -183,7 +171,7 @@ public sealed interface LeadershipFault extends Fault {
     }
   }
 
-  /** Makes the given nodes' transports report that the leader has exited, even if it is running. */
+  /// Makes the given nodes' transports report that the leader has exited, even if it is running.
   record FalseHint(SortedSet<NodeId> told) implements LeadershipFault {
     @Override
     public FaultArea area() {

@@ -9,7 +9,7 @@ import io.bowline.raft.testkit.faults.LeadershipFault.Vice;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import java.util.TreeSet;
 
-/** Generates leadership and lease faults for {@link FaultGenerator}. */
+/// Generates leadership and lease faults for [FaultGenerator].
 final class LeadershipFaultGenerator {
   private static final long SECOND = 1_000_000_000L;
 
@@ -89,10 +89,8 @@ final class LeadershipFaultGenerator {
         random.logUniform(SECOND, 6 * SECOND));
   }
 
-  /**
-   * Returns a fault that falsely tells nodes that the leader's process has exited. It tells either
-   * a random subset, or all nodes so that they elect a new leader.
-   */
+  /// Returns a fault that falsely tells nodes that the leader's process has exited. It tells either
+  /// a random subset, or all nodes so that they elect a new leader.
   private Fault falseHint() {
     TreeSet<NodeId> recipients = new TreeSet<>();
     boolean toAll = random.nextInt(3) == 0;

@@ -11,10 +11,8 @@ import io.bowline.raft.testkit.network.SimulatedNetwork;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Runs a {@link LeadershipFault.Transfer}: requests a leadership transfer and injects a fault while
- * it is in progress.
- */
+/// Runs a [LeadershipFault.Transfer]: requests a leadership transfer and injects a fault while it
+/// is in progress.
 final class LeadershipTransferScenario implements SimulatedNetwork.Observer {
   private final Cluster cluster;
   private final LeadershipFault.Transfer fault;
@@ -33,7 +31,7 @@ final class LeadershipTransferScenario implements SimulatedNetwork.Observer {
     this.scheduler = new ScenarioFaultInjector(cluster, leader);
   }
 
-  /** Starts the scenario and returns the action that aborts it. */
+  /// Starts the scenario and returns the action that aborts it.
   static Runnable begin(Cluster cluster, LeadershipFault.Transfer fault) {
     if (cluster.leaderSlot() < 0) {
       return () -> {};
@@ -64,7 +62,7 @@ final class LeadershipTransferScenario implements SimulatedNetwork.Observer {
     }
   }
 
-  /** Returns a random voter other than the leader, or the leader if it is the only voter. */
+  /// Returns a random voter other than the leader, or the leader if it is the only voter.
   private int otherVoter() {
     Membership members = cluster.protocol().members().committed();
     List<Integer> others =

@@ -5,18 +5,16 @@ import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import java.io.OutputStream;
 
-/**
- * A lasting fault during which the group must keep serving. It must be the only fault of its time.
- * A schedule with one gives the cluster default timeouts and generous limits, and every call 20
- * election timeouts, so the fault must last longer than that to reveal a stall.
- */
+/// A lasting fault during which the group must keep serving. It must be the only fault of its time.
+/// A schedule with one gives the cluster default timeouts and generous limits, and every call 20
+/// election timeouts, so the fault must last longer than that to reveal a stall.
 sealed interface LivenessFault extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.DISK;
   }
 
-  /** The kinds of lasting fault on a node. */
+  /// The kinds of lasting fault on a node.
   enum Defect {
     HUNG_STATE_MACHINE,
     SLOW_STATE_MACHINE,
@@ -28,13 +26,11 @@ sealed interface LivenessFault extends Fault {
     PARTITION
   }
 
-  /**
-   * Impairs a minority of the nodes. Every call must succeed ({@code MAJORITY_SERVES}), even if an
-   * operator tries to remove a voter, and no replica that lags far behind may be made the leader
-   * ({@code SUCCESSOR_CAUGHT_UP}).
-   *
-   * @param order the seed that chooses the nodes, whether one is preferred, and the removal
-   */
+  /// Impairs a minority of the nodes. Every call must succeed (`MAJORITY_SERVES`), even if an
+  /// operator tries to remove a voter, and no replica that lags far behind may be made the leader
+  /// (`SUCCESSOR_CAUGHT_UP`).
+  ///
+  /// @param order the seed that chooses the nodes, whether one is preferred, and the removal
   record FaultyMinority(Defect defect, long order) implements LivenessFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -42,10 +38,8 @@ sealed interface LivenessFault extends Fault {
     }
   }
 
-  /**
-   * Makes every state machine take this long for each batch. Equally slow replicas must keep their
-   * leader ({@code NO_FUTILE_TRANSFER}).
-   */
+  /// Makes every state machine take this long for each batch. Equally slow replicas must keep their
+  /// leader (`NO_FUTILE_TRANSFER`).
   record EquallySlowReplicas(long millis) implements LivenessFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -53,10 +47,8 @@ sealed interface LivenessFault extends Fault {
     }
   }
 
-  /**
-   * Fills all disks. An established leader must serve reads and refuse writes with {@code DiskFull}
-   * ({@code FULL_DISKS_SERVE_READS}).
-   */
+  /// Fills all disks. An established leader must serve reads and refuse writes with `DiskFull`
+  /// (`FULL_DISKS_SERVE_READS`).
   record EquallyFullDisks() implements LivenessFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -64,16 +56,14 @@ sealed interface LivenessFault extends Fault {
     }
   }
 
-  /**
-   * Leaves little free space on every volume of a group with a large database. It may be combined
-   * with a backup, an absent member and a damaged database. Every call must succeed ({@code
-   * WRITES_RESUME}).
-   *
-   * @param freePercent the free space, relative to the size of the state
-   * @param logBytes the log growth between snapshots
-   * @param recoverySeconds when every replica must be intact and up to date ({@code
-   *     REPLICAS_RECOVER}), or 0 if the space need not suffice for that
-   */
+  /// Leaves little free space on every volume of a group with a large database. It may be combined
+  /// with a backup, an absent member and a damaged database. Every call must succeed
+  /// (`WRITES_RESUME`).
+  ///
+  /// @param freePercent the free space, relative to the size of the state
+  /// @param logBytes the log growth between snapshots
+  /// @param recoverySeconds when every replica must be intact and up to date (`REPLICAS_RECOVER`),
+  ///   or 0 if the space need not suffice for that
   record TightVolumes(int freePercent, long logBytes, int recoverySeconds)
       implements LivenessFault {
     @Override
@@ -83,10 +73,7 @@ sealed interface LivenessFault extends Fault {
     }
   }
 
-  /**
-   * Takes a backup on the leader, and discards it. It accompanies {@link TightVolumes}, and may
-   * fail.
-   */
+  /// Takes a backup on the leader, and discards it. It accompanies [TightVolumes], and may fail.
   record Backup() implements LivenessFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -104,10 +91,8 @@ sealed interface LivenessFault extends Fault {
     }
   }
 
-  /**
-   * Makes the leader believe that it is outvoted. It must give way ({@code OUTVOTED_GIVES_WAY}),
-   * and not serve after a restart ({@code OUTVOTED_STAYS}).
-   */
+  /// Makes the leader believe that it is outvoted. It must give way (`OUTVOTED_GIVES_WAY`), and not
+  /// serve after a restart (`OUTVOTED_STAYS`).
   record OutvotedLeader() implements LivenessFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -115,12 +100,10 @@ sealed interface LivenessFault extends Fault {
     }
   }
 
-  /**
-   * Limits all links, and writes a command that takes eight election timeouts to cross one. It must
-   * commit without an election, and other calls must succeed ({@code LARGE_COMMAND_COMMITS}).
-   *
-   * @param order the seed that chooses the bandwidth
-   */
+  /// Limits all links, and writes a command that takes eight election timeouts to cross one. It
+  /// must commit without an election, and other calls must succeed (`LARGE_COMMAND_COMMITS`).
+  ///
+  /// @param order the seed that chooses the bandwidth
   record EquallySlowLinks(long order) implements LivenessFault {
     @Override
     public Runnable strike(Cluster cluster) {

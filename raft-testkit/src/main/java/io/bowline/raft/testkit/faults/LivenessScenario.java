@@ -23,12 +23,12 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Injects one {@link LivenessFault}, and checks the leadership until that fault ends. */
+/// Injects one [LivenessFault], and checks the leadership until that fault ends.
 final class LivenessScenario implements SimulatedNetwork.Observer {
-  /** The election timeout of the clusters that run these faults. */
+  /// The election timeout of the clusters that run these faults.
   private static final long SECOND = 1_000_000_000L;
 
-  /** Longer than any run. */
+  /// Longer than any run.
   private static final long FOREVER = 3_600 * SECOND;
 
   private final Cluster cluster;
@@ -40,13 +40,13 @@ final class LivenessScenario implements SimulatedNetwork.Observer {
   private final ScenarioFaultInjector steps;
   private final List<Runnable> undo = new ArrayList<>();
 
-  /** The check that a change of leader violates, or null if the leadership may move. */
+  /// The check that a change of leader violates, or null if the leadership may move.
   private @Nullable String leaderCheck;
 
   private @Nullable ApplyDelays applyDelays;
   private boolean transferred;
 
-  /** When the leader's slow disk can first cause a transfer for its apply backlog, or 0. */
+  /// When the leader's slow disk can first cause a transfer for its apply backlog, or 0.
   private long slowDiskBacklogAt;
 
   private LivenessScenario(Cluster cluster) {
@@ -59,11 +59,9 @@ final class LivenessScenario implements SimulatedNetwork.Observer {
     this.steps = new ScenarioFaultInjector(cluster, leader);
   }
 
-  /**
-   * Starts a scenario if the group has a leader that has served, and can spare a node.
-   *
-   * @return the action that ends it
-   */
+  /// Starts a scenario if the group has a leader that has served, and can spare a node.
+  ///
+  /// @return the action that ends it
   static Runnable begin(Cluster cluster, Consumer<LivenessScenario> fault) {
     if (cluster.leaderSlot() < 0 || cluster.size() < 3 || cluster.history().successCount() == 0) {
       return () -> {};
@@ -85,7 +83,7 @@ final class LivenessScenario implements SimulatedNetwork.Observer {
     undo.add(fault.strike(cluster));
   }
 
-  /** A call on a node is not retried, so only the calls of clients must succeed. */
+  /// A call on a node is not retried, so only the calls of clients must succeed.
   private void requireClientsSucceed(String check) {
     availability.begin(check, call -> call.slot() >= cluster.size());
   }
@@ -118,7 +116,7 @@ final class LivenessScenario implements SimulatedNetwork.Observer {
     }
   }
 
-  /** Whether the leader's disk is slow, but neither a backlog nor a stall explains a transfer. */
+  /// Whether the leader's disk is slow, but neither a backlog nor a stall explains a transfer.
   private boolean isOnlyLeadersDiskSlow() {
     long now = cluster.simulation().now();
     long writeBegan = cluster.protocol().node(leader).writes().busySince();
@@ -200,7 +198,7 @@ final class LivenessScenario implements SimulatedNetwork.Observer {
     }
   }
 
-  /** Impairs a node's outgoing links, its incoming links or both. Clients are unaffected. */
+  /// Impairs a node's outgoing links, its incoming links or both. Clients are unaffected.
   private void impairLinks(
       int slot, Prng random, BiConsumer<Integer, Integer> fault, BiConsumer<Integer, Integer> fix) {
     boolean outgoing = random.nextInt(4) > 0;
@@ -218,7 +216,7 @@ final class LivenessScenario implements SimulatedNetwork.Observer {
     }
   }
 
-  /** Asks once to remove a voter. Any outcome is acceptable if the group keeps serving. */
+  /// Asks once to remove a voter. Any outcome is acceptable if the group keeps serving.
   private void tryRemoval(NodeId voter) {
     OperatorRequest request =
         cluster.operators().submit(List.of(new MemberChange.Remove(voter)), Duration.ofSeconds(5));

@@ -10,16 +10,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/**
- * Runs the steps of {@link LeadershipFault.LostLeaseBound}.
- *
- * <ol>
- *   <li>An operator enables leases.
- *   <li>The voter compacts that membership entry, so only its snapshots hold the lease bound.
- *   <li>Another follower is cut off from the leader and starts to ask for votes.
- *   <li>The voter restarts during a lease, with all snapshot headers corrupt.
- * </ol>
- */
+/// Runs the steps of [LeadershipFault.LostLeaseBound].
+///
+/// 1. An operator enables leases.
+/// 2. The voter compacts that membership entry, so only its snapshots hold the lease bound.
+/// 3. Another follower is cut off from the leader and starts to ask for votes.
+/// 4. The voter restarts during a lease, with all snapshot headers corrupt.
 final class LostLeaseSettingScenario {
 
   private static final long LEASE_NANOS = 2_000_000_000L;
@@ -38,7 +34,7 @@ final class LostLeaseSettingScenario {
     this.injector = new ScenarioFaultInjector(cluster, leader);
   }
 
-  /** Starts the fault if the cluster's state allows it, and returns the action that ends it. */
+  /// Starts the fault if the cluster's state allows it, and returns the action that ends it.
   static Runnable inject(Cluster cluster, int voter) {
     int leader = cluster.leaderSlot();
     ReferenceMembershipHistory.Committed current = cluster.operators().readMembership();

@@ -5,12 +5,10 @@ import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs {@link LeadershipFault.IsolatedWithoutState}. A follower compacts its log and restarts with
- * corrupt snapshots. As soon as it reports the loss, it is partitioned from the other nodes, so its
- * election timer expires before a leader can send it a snapshot. It must not start an election,
- * because as leader it could neither serve reads nor send snapshots.
- */
+/// Runs [LeadershipFault.IsolatedWithoutState]. A follower compacts its log and restarts with
+/// corrupt snapshots. As soon as it reports the loss, it is partitioned from the other nodes, so
+/// its election timer expires before a leader can send it a snapshot. It must not start an
+/// election, because as leader it could neither serve reads nor send snapshots.
 final class LostStateScenario implements SimulatedNetwork.Observer {
   private static final long POLL_NANOS = 100_000_000L;
 
@@ -18,7 +16,7 @@ final class LostStateScenario implements SimulatedNetwork.Observer {
   private final int follower;
   private final ScenarioFaultInjector injector;
 
-  /** The follower's process that reported the loss. A later process must discover it again. */
+  /// The follower's process that reported the loss. A later process must discover it again.
   private @Nullable Object reportingProcess;
 
   private boolean snapshotWasSent;
@@ -29,7 +27,7 @@ final class LostStateScenario implements SimulatedNetwork.Observer {
     this.injector = new ScenarioFaultInjector(cluster, follower);
   }
 
-  /** Starts the fault if the cluster's state allows it, and returns the action that ends it. */
+  /// Starts the fault if the cluster's state allows it, and returns the action that ends it.
   static Runnable inject(Cluster cluster) {
     int leader = cluster.leaderSlot();
     if (leader < 0 || cluster.size() < 3) {

@@ -18,53 +18,51 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
 
-/** Membership changes combined with faults at critical moments. */
+/// Membership changes combined with faults at critical moments.
 public sealed interface MemberFault extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.OPERATOR;
   }
 
-  /** The fault injected during a membership change. */
+  /// The fault injected during a membership change.
   enum Trouble {
-    /** No additional fault is injected. */
+    /// No additional fault is injected.
     NONE,
-    /** The leader crashes just after appending a membership entry, typically before it commits. */
+    /// The leader crashes just after appending a membership entry, typically before it commits.
     LEADER_DIES,
-    /** The leader is partitioned from its peers after appending a membership entry. */
+    /// The leader is partitioned from its peers after appending a membership entry.
     LEADER_IS_CUT_OFF,
-    /** After appending a membership entry, the leader can reach only the node being changed. */
+    /// After appending a membership entry, the leader can reach only the node being changed.
     LEADER_REACHES_ONE,
-    /** The node being changed crashes after a membership entry is appended. */
+    /// The node being changed crashes after a membership entry is appended.
     NODE_DIES,
-    /** The node being changed loses its disk, if the group can tolerate the loss. */
+    /// The node being changed loses its disk, if the group can tolerate the loss.
     NODE_IS_WIPED,
-    /** The disk of the node being changed stalls, so the node responds but persists nothing. */
+    /// The disk of the node being changed stalls, so the node responds but persists nothing.
     NODE_IS_SLOW,
-    /** The node being changed is down from the outset, so it joins late or misses its removal. */
+    /// The node being changed is down from the outset, so it joins late or misses its removal.
     NODE_IS_AWAY,
-    /** The node being changed runs but is partitioned from all other nodes. */
+    /// The node being changed runs but is partitioned from all other nodes.
     NODE_IS_CUT_OFF,
-    /** Another voter is unreachable, so the new configuration may lack a live majority. */
+    /// Another voter is unreachable, so the new configuration may lack a live majority.
     OTHER_IS_AWAY,
-    /** A removed node restarts from a backup taken while it was a member. */
+    /// A removed node restarts from a backup taken while it was a member.
     BACK_AS_COPY,
-    /** The simulated operator cancels the membership change after requesting it. */
+    /// The simulated operator cancels the membership change after requesting it.
     CANCELLED,
-    /** A second operator requests a different change based on the same membership. */
+    /// A second operator requests a different change based on the same membership.
     RIVAL,
-    /** A second operator requests the same change. */
+    /// A second operator requests the same change.
     TWIN,
-    /** The request is based on an outdated membership. */
+    /// The request is based on an outdated membership.
     STALE
   }
 
-  /**
-   * Requests a membership change, of the given kind if the current membership allows it.
-   *
-   * @param order the seed that selects the nodes, the timeout, whether the change is forced, and
-   *     the timing of the fault
-   */
+  /// Requests a membership change, of the given kind if the current membership allows it.
+  ///
+  /// @param order the seed that selects the nodes, the timeout, whether the change is forced, and
+  ///   the timing of the fault
   record Change(MembershipChangeKind wish, Trouble trouble, long order) implements MemberFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -72,10 +70,8 @@ public sealed interface MemberFault extends Fault {
     }
   }
 
-  /**
-   * Disables pre-vote, check-quorum or both on nodes that start from now on. This tests that
-   * removed nodes cannot disrupt the group even without these protections.
-   */
+  /// Disables pre-vote, check-quorum or both on nodes that start from now on. This tests that
+  /// removed nodes cannot disrupt the group even without these protections.
   record Unguarded(boolean preVote, boolean checkQuorum) implements MemberFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -84,11 +80,9 @@ public sealed interface MemberFault extends Fault {
     }
   }
 
-  /**
-   * Demotes all but two voters, then demotes the leader. The leader restarts before replicating the
-   * final membership entry, so it has a longer log than the only remaining voter (thesis §4.2.2).
-   * Afterwards all nodes are promoted again.
-   */
+  /// Demotes all but two voters, then demotes the leader. The leader restarts before replicating
+  /// the final membership entry, so it has a longer log than the only remaining voter (thesis
+  /// §4.2.2). Afterwards all nodes are promoted again.
   record LastOfTwo() implements MemberFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -96,12 +90,10 @@ public sealed interface MemberFault extends Fault {
     }
   }
 
-  /**
-   * Partitions one voter away while all others are replaced in turn. It rejoins a group in which it
-   * knows no other member (identity.md rule 14).
-   *
-   * @param order the seed that selects the voter
-   */
+  /// Partitions one voter away while all others are replaced in turn. It rejoins a group in which
+  /// it knows no other member (identity.md rule 14).
+  ///
+  /// @param order the seed that selects the voter
   record Exodus(long order) implements MemberFault {
     private static final long PAUSE_NANOS = 100_000_000L;
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(3);

@@ -25,10 +25,8 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs a {@link MemberFault.Change}: reads the membership, requests a change, injects the fault and
- * later undoes it.
- */
+/// Runs a [MemberFault.Change]: reads the membership, requests a change, injects the fault and
+/// later undoes it.
 final class MembershipChangeScenario {
   private static final long MILLI = 1_000_000L;
   private static final long SECOND = 1_000 * MILLI;
@@ -45,10 +43,8 @@ final class MembershipChangeScenario {
     this.random = random;
   }
 
-  /**
-   * Starts the scenario and returns an action that undoes the injected fault. The simulated
-   * operator keeps retrying the membership change even after that action has run.
-   */
+  /// Starts the scenario and returns an action that undoes the injected fault. The simulated
+  /// operator keeps retrying the membership change even after that action has run.
   static Runnable begin(Cluster cluster, MembershipChangeKind kind, Trouble trouble, Prng random) {
     MembershipChangeScenario change = new MembershipChangeScenario(cluster, random);
     ReferenceMembershipHistory.Committed base = cluster.operators().readMembership();
@@ -91,7 +87,7 @@ final class MembershipChangeScenario {
     }
   }
 
-  /** A membership entry ends the leader's lease, but only until the next heartbeat round. */
+  /// A membership entry ends the leader's lease, but only until the next heartbeat round.
   private void readByLeaseAtEachAppend() {
     Consumer<MembershipAt> watcher =
         _ -> {
@@ -103,10 +99,8 @@ final class MembershipChangeScenario {
     undoActions.add(() -> cluster.protocol().members().unwatch(watcher));
   }
 
-  /**
-   * Generates a membership change of the requested kind, or of another kind if there is no learner
-   * to promote or machine to add.
-   */
+  /// Generates a membership change of the requested kind, or of another kind if there is no learner
+  /// to promote or machine to add.
   private MembershipChangeGenerator generateChange(
       ReferenceMembershipHistory.Committed base, MembershipChangeKind kind) {
     MembershipChangeGenerator generator =
@@ -167,7 +161,7 @@ final class MembershipChangeScenario {
     }
   }
 
-  /** Tries to add a removed replica again, as an operator might after removing the wrong node. */
+  /// Tries to add a removed replica again, as an operator might after removing the wrong node.
   private void addRemoved() {
     ReferenceMembershipHistory.Committed base = cluster.operators().readMembership();
     if (base != null) {
@@ -187,11 +181,9 @@ final class MembershipChangeScenario {
     requestChange(base, generator.changes(), false);
   }
 
-  /**
-   * Runs the action just after the leader appends one of this change's log entries, chosen at
-   * random. A change has up to three: adding learners, entering joint consensus and leaving it. The
-   * action never runs if the chosen entry is not appended.
-   */
+  /// Runs the action just after the leader appends one of this change's log entries, chosen at
+  /// random. A change has up to three: adding learners, entering joint consensus and leaving it.
+  /// The action never runs if the chosen entry is not appended.
   private void atAppend(OperatorRequest request, Consumer<MembershipAt> action) {
     RequestedMembershipChange change = request.change();
     int entries = (change.newcomers().isEmpty() ? 0 : 1) + (change.concernsVoters() ? 2 : 0);
@@ -246,10 +238,8 @@ final class MembershipChangeScenario {
     undoActions.add(injector::end);
   }
 
-  /**
-   * Cuts off a voter that the membership change does not concern, and requests the change only
-   * after the leader has had time to notice.
-   */
+  /// Cuts off a voter that the membership change does not concern, and requests the change only
+  /// after the leader has had time to notice.
   private void isolateAnotherVoter(
       ReferenceMembershipHistory.Committed base, OperatorRequest request, int node) {
     List<Integer> others =
@@ -279,9 +269,7 @@ final class MembershipChangeScenario {
     }
   }
 
-  /**
-   * Copies the disk of each member being removed, and restores the copy shortly after the removal.
-   */
+  /// Copies the disk of each member being removed, and restores the copy shortly after the removal.
   private void backUpDepartingMembers(
       ReferenceMembershipHistory.Committed base, OperatorRequest request) {
     for (Member voter : base.membership().members()) {

@@ -7,14 +7,12 @@ import io.bowline.raft.testkit.faults.MemberFault.Trouble;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Generates membership changes and their faults for {@link FaultGenerator}. */
+/// Generates membership changes and their faults for [FaultGenerator].
 final class MembershipFaultGenerator {
   private static final long SECOND = 1_000_000_000L;
 
-  /**
-   * The kinds of membership change to pick from at random. Add, promote, remove, replace and raise
-   * are listed twice, which makes them twice as likely.
-   */
+  /// The kinds of membership change to pick from at random. Add, promote, remove, replace and raise
+  /// are listed twice, which makes them twice as likely.
   private static final List<MembershipChangeKind> KINDS =
       Stream.concat(
               Stream.of(MembershipChangeKind.values()),
@@ -26,10 +24,8 @@ final class MembershipFaultGenerator {
                   MembershipChangeKind.RAISE_FEATURE_LEVEL))
           .toList();
 
-  /**
-   * Faults that are picked more often than the others. {@code BACK_AS_COPY} would otherwise be too
-   * rare, because it applies only to removals, and only if the group can tolerate the data loss.
-   */
+  /// Faults that are picked more often than the others. `BACK_AS_COPY` would otherwise be too rare,
+  /// because it applies only to removals, and only if the group can tolerate the data loss.
   private static final List<Trouble> FREQUENT_FAULTS =
       List.of(Trouble.LEADER_DIES, Trouble.BACK_AS_COPY);
 

@@ -16,27 +16,21 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Only for the simulator: the fault injector of a run. It injects faults from a given schedule or
- * from the seed, records them, and undoes each when it expires. Owned by the simulation thread.
- */
+/// Only for the simulator: the fault injector of a run. It injects faults from a given schedule or
+/// from the seed, records them, and undoes each when it expires. Owned by the simulation thread.
 public final class Nemesis {
-  /** The size of the state in a run on tight volumes. */
+  /// The size of the state in a run on tight volumes.
   public static final int TIGHT_STATE_BYTES = 4 << 20;
 
-  /**
-   * A fault that lasts at least this many nanoseconds is treated as permanent. It is left out when
-   * counting how many faults are active at once.
-   */
+  /// A fault that lasts at least this many nanoseconds is treated as permanent. It is left out when
+  /// counting how many faults are active at once.
   private static final long WHOLE_RUN = 3_600_000_000_000L;
 
-  /** A run longer than this may have two periods without faults instead of one. */
+  /// A run longer than this may have two periods without faults instead of one.
   private static final long TWO_PHASE_THRESHOLD_NANOS = 25_000_000_000L;
 
-  /**
-   * The minimum length of a period without faults, in multiples of the longest election timeout. It
-   * includes the time in which the cluster recovers from earlier faults.
-   */
+  /// The minimum length of a period without faults, in multiples of the longest election timeout.
+  /// It includes the time in which the cluster recovers from earlier faults.
   private static final long MIN_PHASE_TIMEOUTS = 5;
 
   private static final long MAX_PHASE_TIMEOUTS = 8;
@@ -51,12 +45,10 @@ public final class Nemesis {
   private boolean stopped;
   private int activeTemporaryFaults;
 
-  /**
-   * Creates the fault injector for one run.
-   *
-   * @param areas the enabled fault areas
-   * @param given the faults to inject, or {@code null} to generate them from the seed
-   */
+  /// Creates the fault injector for one run.
+  ///
+  /// @param areas the enabled fault areas
+  /// @param given the faults to inject, or `null` to generate them from the seed
   public Nemesis(Cluster cluster, Set<FaultArea> areas, @Nullable FaultSchedule given) {
     this.simulation = cluster.simulation();
     this.cluster = cluster;
@@ -64,7 +56,7 @@ public final class Nemesis {
     this.given = given;
   }
 
-  /** Returns whether the schedule has a fault that needs hosts to scrub and rebuild. */
+  /// Returns whether the schedule has a fault that needs hosts to scrub and rebuild.
   public static boolean needsRebuilding(FaultSchedule schedule) {
     return schedule.strikes().stream()
         .map(FaultSchedule.Strike::fault)
@@ -74,12 +66,12 @@ public final class Nemesis {
                 || fault instanceof SnapshotFault.UnreadableDatabases);
   }
 
-  /** Returns whether the schedule has an action of autopilot's operator. */
+  /// Returns whether the schedule has an action of autopilot's operator.
   public static boolean needsAutopilot(FaultSchedule schedule) {
     return schedule.strikes().stream().anyMatch(strike -> strike.fault() instanceof AutopilotFault);
   }
 
-  /** Returns whether the schedule has a fault that needs the state to be in a database. */
+  /// Returns whether the schedule has a fault that needs the state to be in a database.
   public static boolean needsDatabase(FaultSchedule schedule) {
     return schedule.strikes().stream()
         .map(FaultSchedule.Strike::fault)
@@ -91,12 +83,12 @@ public final class Nemesis {
                 || fault instanceof LivenessFault.OutvotedLeader);
   }
 
-  /** Returns whether the schedule has a fault during which every call must succeed. */
+  /// Returns whether the schedule has a fault during which every call must succeed.
   public static boolean needsGenerousSettings(FaultSchedule schedule) {
     return schedule.strikes().stream().anyMatch(strike -> strike.fault() instanceof LivenessFault);
   }
 
-  /** Returns the snapshot interval that the schedule's tight volumes need, or 0 if it has none. */
+  /// Returns the snapshot interval that the schedule's tight volumes need, or 0 if it has none.
   public static long snapshotLogBytesOnTightVolumes(FaultSchedule schedule) {
     return schedule.strikes().stream()
         .mapToLong(strike ->
@@ -105,7 +97,7 @@ public final class Nemesis {
         .orElse(0);
   }
 
-  /** Adds what the faults need: generous limits for a given schedule, or spare machines. */
+  /// Adds what the faults need: generous limits for a given schedule, or spare machines.
   public static ClusterSettings adaptToFaults(
       ClusterSettings settings,
       Set<FaultArea> areas,
@@ -121,17 +113,17 @@ public final class Nemesis {
         : settings;
   }
 
-  /** Returns the number of injections per fault kind. */
+  /// Returns the number of injections per fault kind.
   public Map<String, Long> struck() {
     return injectionCounts;
   }
 
-  /** Returns the faults injected so far, as a schedule that another run can replay. */
+  /// Returns the faults injected so far, as a schedule that another run can replay.
   public FaultSchedule schedule() {
     return new FaultSchedule(injections);
   }
 
-  /** Schedules the given or generated faults for a run of the given length. */
+  /// Schedules the given or generated faults for a run of the given length.
   public void begin(Duration length) {
     if (given == null) {
       new FaultGenerator(simulation, cluster, this).begin();
@@ -152,10 +144,8 @@ public final class Nemesis {
     }
   }
 
-  /**
-   * Schedules a step that chooses or injects a fault. It must change the cluster only through
-   * {@link #inject}, because a replay repeats nothing else.
-   */
+  /// Schedules a step that chooses or injects a fault. It must change the cluster only through
+  /// [#inject], because a replay repeats nothing else.
   void at(long time, Runnable step) {
     simulation.at(
         time,
@@ -172,10 +162,8 @@ public final class Nemesis {
         });
   }
 
-  /**
-   * Schedules one period without faults, or up to two in a long run. Uses a separate random
-   * generator, so that these choices do not change which faults the seed produces.
-   */
+  /// Schedules one period without faults, or up to two in a long run. Uses a separate random
+  /// generator, so that these choices do not change which faults the seed produces.
   private void scheduleFaultFreePhases(long runNanos) {
     Prng random = simulation.random("calm");
     long electionTimeout = cluster.faultFreePhases().maxElectionTimeoutNanos();
@@ -190,7 +178,7 @@ public final class Nemesis {
     }
   }
 
-  /** Stops injecting faults. Active faults are still undone when they expire. */
+  /// Stops injecting faults. Active faults are still undone when they expire.
   public void stop() {
     stopped = true;
   }
@@ -212,10 +200,8 @@ public final class Nemesis {
     return areas.contains(area);
   }
 
-  /**
-   * Injects a fault if its category is enabled and the nodes that it names exist. During a period
-   * without faults, postpones it until the period ends.
-   */
+  /// Injects a fault if its category is enabled and the nodes that it names exist. During a period
+  /// without faults, postpones it until the period ends.
   void inject(Fault fault, long length) {
     if (stopped || !areas.contains(fault.area()) || !FaultTextCodec.targetsExist(fault, cluster)) {
       return;
@@ -248,9 +234,8 @@ public final class Nemesis {
     }
   }
 
-  /**
-   * Starts a fault-free phase by ending all active faults. Permanent faults resume after the phase.
-   */
+  /// Starts a fault-free phase by ending all active faults. Permanent faults resume after the
+  /// phase.
   private void beginFaultFreePhase(Fault calm, long length) {
     // Start the fault-free phase before undoing the active faults, so that their undo actions
     // cannot inject new ones.
@@ -267,7 +252,7 @@ public final class Nemesis {
     simulation.world(simulation.now() + length, -1, "calm is over", over);
   }
 
-  /** An injected fault and its undo action. */
+  /// An injected fault and its undo action.
   private final class ActiveFault {
     private final Fault fault;
     private final boolean temporary;

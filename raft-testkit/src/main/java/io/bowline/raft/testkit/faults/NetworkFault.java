@@ -12,21 +12,19 @@ import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** Faults in the network between machines. */
+/// Faults in the network between machines.
 public sealed interface NetworkFault extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.NETWORK;
   }
 
-  /**
-   * Replaces a number in one of a member's next messages with an impossible value. The receiver
-   * must neither accept the value nor halt.
-   *
-   * @param skips the number of messages to leave unchanged first
-   * @param number the index of the numeric field, modulo the number of such fields
-   * @param value the replacement, capped at the maximum for an {@code int} field
-   */
+  /// Replaces a number in one of a member's next messages with an impossible value. The receiver
+  /// must neither accept the value nor halt.
+  ///
+  /// @param skips the number of messages to leave unchanged first
+  /// @param number the index of the numeric field, modulo the number of such fields
+  /// @param value the replacement, capped at the maximum for an `int` field
   record AbsurdNumber(NodeId node, int skips, int number, long value) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -35,7 +33,7 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /** Partitions one node from all other nodes and clients. */
+  /// Partitions one node from all other nodes and clients.
   record Isolate(NodeId node) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -43,13 +41,11 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /**
-   * Partitions some nodes from the remaining nodes and all clients, in one or both directions.
-   *
-   * @param side the nodes to separate
-   * @param out whether their outgoing messages are dropped
-   * @param in whether their incoming messages are dropped
-   */
+  /// Partitions some nodes from the remaining nodes and all clients, in one or both directions.
+  ///
+  /// @param side the nodes to separate
+  /// @param out whether their outgoing messages are dropped
+  /// @param in whether their incoming messages are dropped
   record Partition(SortedSet<NodeId> side, boolean out, boolean in) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -78,9 +74,7 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /**
-   * Splits the nodes into two sides that can both reach the {@code middle} node but not each other.
-   */
+  /// Splits the nodes into two sides that can both reach the `middle` node but not each other.
   record Bridge(NodeId middle, SortedSet<NodeId> side) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -102,14 +96,12 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /**
-   * Blocks the links of some nodes one by one and unblocks them in a different order
-   * (FoundationDB's swizzle-clogging).
-   *
-   * @param side the nodes whose links are affected
-   * @param stepNanos the mean time between link changes
-   * @param order the seed that determines the sequence of links
-   */
+  /// Blocks the links of some nodes one by one and unblocks them in a different order
+  /// (FoundationDB's swizzle-clogging).
+  ///
+  /// @param side the nodes whose links are affected
+  /// @param stepNanos the mean time between link changes
+  /// @param order the seed that determines the sequence of links
   record Swizzle(SortedSet<NodeId> side, long stepNanos, long order) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -160,7 +152,7 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /** Multiplies the latency of a link, in one direction, by the given factor. */
+  /// Multiplies the latency of a link, in one direction, by the given factor.
   record SlowPath(NodeId from, NodeId to, int factor) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -171,10 +163,8 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /**
-   * Silently drops messages from one node to another, undetected by keep-alives. The connection is
-   * reset when the fault ends.
-   */
+  /// Silently drops messages from one node to another, undetected by keep-alives. The connection is
+  /// reset when the fault ends.
   record HalfOpen(NodeId from, NodeId to) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -185,10 +175,8 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /**
-   * Fails each of a node's sends with the given probability. The transport reports the failure and
-   * the connection stays open.
-   */
+  /// Fails each of a node's sends with the given probability. The transport reports the failure and
+  /// the connection stays open.
   record SendsFail(NodeId node, double probability) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -198,7 +186,7 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /** Makes a node refuse new connections. */
+  /// Makes a node refuse new connections.
   record Refusing(NodeId node) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -208,10 +196,8 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /**
-   * Holds a node's outgoing messages, including those in flight. They are delivered when the fault
-   * ends, even if nodes have restarted since.
-   */
+  /// Holds a node's outgoing messages, including those in flight. They are delivered when the fault
+  /// ends, even if nodes have restarted since.
   record Held(NodeId node) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -221,10 +207,8 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /**
-   * Drops each message with the given probability. Has no effect in runs that simulate ordered,
-   * TCP-like connections.
-   */
+  /// Drops each message with the given probability. Has no effect in runs that simulate ordered,
+  /// TCP-like connections.
   record Loss(double probability) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -233,10 +217,8 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /**
-   * With the given probability, delivers a message again up to 30 s later. Has no effect in runs
-   * that simulate ordered, TCP-like connections.
-   */
+  /// With the given probability, delivers a message again up to 30 s later. Has no effect in runs
+  /// that simulate ordered, TCP-like connections.
   record Duplicates(double probability) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -245,10 +227,8 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /**
-   * With the given probability, delivers a message again up to 60 s later, even if its sender has
-   * crashed. Has no effect in runs that simulate ordered, TCP-like connections.
-   */
+  /// With the given probability, delivers a message again up to 60 s later, even if its sender has
+  /// crashed. Has no effect in runs that simulate ordered, TCP-like connections.
   record Stale(double probability) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -257,7 +237,7 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /** Resets the connection on each send with the given probability. */
+  /// Resets the connection on each send with the given probability.
   record Resets(double probability) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -266,9 +246,7 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /**
-   * With the given probability, flips one to eight bits of a message. A checksum must reject it.
-   */
+  /// With the given probability, flips one to eight bits of a message. A checksum must reject it.
   record Corruption(double probability) implements NetworkFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -277,9 +255,9 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /** Limits the rate at which a node sends on each of its connections to other nodes. */
+  /// Limits the rate at which a node sends on each of its connections to other nodes.
   record BandwidthLimit(NodeId node, long bytesPerSecond) implements NetworkFault {
-    /** Throws {@link IllegalArgumentException} unless {@code bytesPerSecond} is positive. */
+    /// Throws [IllegalArgumentException] unless `bytesPerSecond` is positive.
     public BandwidthLimit {
       if (bytesPerSecond <= 0) {
         throw new IllegalArgumentException(
@@ -300,12 +278,10 @@ public sealed interface NetworkFault extends Fault {
     }
   }
 
-  /**
-   * Silently drops the Raft messages from a node that exceed {@code maxBytes}. As with a wrong MTU,
-   * heartbeats and votes can arrive while entries do not.
-   */
+  /// Silently drops the Raft messages from a node that exceed `maxBytes`. As with a wrong MTU,
+  /// heartbeats and votes can arrive while entries do not.
   record LargeMessageLoss(NodeId node, int maxBytes) implements NetworkFault {
-    /** Throws {@link IllegalArgumentException} unless {@code maxBytes} is positive. */
+    /// Throws [IllegalArgumentException] unless `maxBytes` is positive.
     public LargeMessageLoss {
       if (maxBytes <= 0) {
         throw new IllegalArgumentException("maxBytes=" + maxBytes + " must be positive");

@@ -5,14 +5,14 @@ import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.simulation.FaultArea;
 
-/** Process crashes, pauses and power failures. */
+/// Process crashes, pauses and power failures.
 public sealed interface NodeFault extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.NODE;
   }
 
-  /** Kills a process. */
+  /// Kills a process.
   record Crash(NodeId node) implements NodeFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -21,13 +21,11 @@ public sealed interface NodeFault extends Fault {
     }
   }
 
-  /**
-   * Kills a process during an upcoming disk operation, optionally with a power cut.
-   *
-   * @param changes the number of disk modifications until the crash
-   * @param survival the probability that an unsynced sector survives the power cut, or {@link
-   *     Double#NaN} for no power cut
-   */
+  /// Kills a process during an upcoming disk operation, optionally with a power cut.
+  ///
+  /// @param changes the number of disk modifications until the crash
+  /// @param survival the probability that an unsynced sector survives the power cut, or
+  ///   [Double#NaN] for no power cut
   record CrashInCall(NodeId node, int changes, double survival) implements NodeFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -37,7 +35,7 @@ public sealed interface NodeFault extends Fault {
     }
   }
 
-  /** Cuts a machine's power. Each unsynced sector survives with the given probability. */
+  /// Cuts a machine's power. Each unsynced sector survives with the given probability.
   record PowerCut(NodeId node, double survival) implements NodeFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -46,11 +44,9 @@ public sealed interface NodeFault extends Fault {
     }
   }
 
-  /**
-   * Cuts a machine's power, restarts it, and cuts the power again during recovery.
-   *
-   * @param changes the number of disk modifications until the second power cut
-   */
+  /// Cuts a machine's power, restarts it, and cuts the power again during recovery.
+  ///
+  /// @param changes the number of disk modifications until the second power cut
   record DoublePowerCut(NodeId node, int changes, double survival) implements NodeFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -62,7 +58,7 @@ public sealed interface NodeFault extends Fault {
     }
   }
 
-  /** Cuts the power of all machines at one instant. */
+  /// Cuts the power of all machines at one instant.
   record PowerCutOfAll(double survival) implements NodeFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -75,10 +71,8 @@ public sealed interface NodeFault extends Fault {
     }
   }
 
-  /**
-   * Cuts the power of each machine in turn, {@code gapNanos} apart. Each stays down for 1.5 times
-   * that interval, so consecutive outages overlap.
-   */
+  /// Cuts the power of each machine in turn, `gapNanos` apart. Each stays down for 1.5 times that
+  /// interval, so consecutive outages overlap.
   record RollingPowerCuts(long gapNanos, double survival) implements NodeFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -93,10 +87,8 @@ public sealed interface NodeFault extends Fault {
     }
   }
 
-  /**
-   * Pauses a process for the given nanoseconds. Its clock keeps running, and queued events arrive
-   * in a burst afterwards.
-   */
+  /// Pauses a process for the given nanoseconds. Its clock keeps running, and queued events arrive
+  /// in a burst afterwards.
   record Pause(NodeId node, long nanos) implements NodeFault {
     @Override
     public Runnable strike(Cluster cluster) {

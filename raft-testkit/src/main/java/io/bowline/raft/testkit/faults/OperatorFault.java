@@ -14,14 +14,14 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import java.time.Duration;
 import java.util.List;
 
-/** Valid operator actions performed at inconvenient moments. */
+/// Valid operator actions performed at inconvenient moments.
 public sealed interface OperatorFault extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.OPERATOR;
   }
 
-  /** Shuts a node down gracefully, and restarts it when the fault ends. */
+  /// Shuts a node down gracefully, and restarts it when the fault ends.
   record Stop(NodeId node) implements OperatorFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -34,7 +34,7 @@ public sealed interface OperatorFault extends Fault {
     }
   }
 
-  /** Demotes a voter to a learner (§6), and promotes it again when the fault ends. */
+  /// Demotes a voter to a learner (§6), and promotes it again when the fault ends.
   record Demote(NodeId node) implements OperatorFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -57,10 +57,8 @@ public sealed interface OperatorFault extends Fault {
     }
   }
 
-  /**
-   * Partitions the leader from its peers and immediately asks it to change a member's address. The
-   * partition heals once there is a new leader, which overwrites that membership entry (§6).
-   */
+  /// Partitions the leader from its peers and immediately asks it to change a member's address. The
+  /// partition heals once there is a new leader, which overwrites that membership entry (§6).
   record LoneMove(NodeId node) implements OperatorFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -83,7 +81,7 @@ public sealed interface OperatorFault extends Fault {
     }
   }
 
-  /** Gracefully restarts each node in turn. */
+  /// Gracefully restarts each node in turn.
   record RollingRestart(long gapNanos) implements OperatorFault {
     @Override
     public Runnable strike(Cluster cluster) {

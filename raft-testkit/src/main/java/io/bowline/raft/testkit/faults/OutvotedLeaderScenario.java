@@ -8,11 +8,9 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.runtime.compare.HashReport;
 import io.bowline.raft.testkit.cluster.Cluster;
 
-/**
- * Runs {@link LivenessFault.OutvotedLeader}. The state hashes that the leader receives are altered
- * alike, so it is outvoted although its state is right, and every other check still applies. It is
- * restarted after it has had time to give way.
- */
+/// Runs [LivenessFault.OutvotedLeader]. The state hashes that the leader receives are altered
+/// alike, so it is outvoted although its state is right, and every other check still applies. It is
+/// restarted after it has had time to give way.
 final class OutvotedLeaderScenario {
   private static final long POLL_NANOS = 50_000_000L;
   private static final int GIVE_WAY_TIMEOUTS = 4;
@@ -28,7 +26,7 @@ final class OutvotedLeaderScenario {
     this.injector = new ScenarioFaultInjector(cluster, slot);
   }
 
-  /** Starts the fault if there is a leader, and returns the action that ends it. */
+  /// Starts the fault if there is a leader, and returns the action that ends it.
   static Runnable inject(Cluster cluster) {
     int leader = cluster.leaderSlot();
     if (leader < 0) {

@@ -4,10 +4,8 @@ import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.engine.Simulation;
 import java.util.function.BooleanSupplier;
 
-/**
- * Injects network faults around one target node and schedules the steps of a fault scenario. {@link
- * #end} removes its partitions and cancels the remaining steps.
- */
+/// Injects network faults around one target node and schedules the steps of a fault scenario.
+/// [#end] removes its partitions and cancels the remaining steps.
 final class ScenarioFaultInjector {
   private final Cluster cluster;
   private final int target;
@@ -21,10 +19,8 @@ final class ScenarioFaultInjector {
     this.blockedLinks = new boolean[cluster.size()];
   }
 
-  /**
-   * Blocks or unblocks traffic in both directions between the scenario's target node and another
-   * node. Clients are unaffected.
-   */
+  /// Blocks or unblocks traffic in both directions between the scenario's target node and another
+  /// node. Clients are unaffected.
   void setLinkBlocked(int other, boolean blocked) {
     if (other != target && blockedLinks[other] != blocked) {
       blockedLinks[other] = blocked;
@@ -39,10 +35,8 @@ final class ScenarioFaultInjector {
     }
   }
 
-  /**
-   * Sets whether sends from the target to its peers, and from its peers to the target, fail
-   * immediately.
-   */
+  /// Sets whether sends from the target to its peers, and from its peers to the target, fail
+  /// immediately.
   void failSends(boolean out, boolean in) {
     double[][] failures = cluster.network().rates().failures;
     for (int other = 0; other < blockedLinks.length; other++) {
@@ -51,10 +45,8 @@ final class ScenarioFaultInjector {
     }
   }
 
-  /**
-   * Starts holding back all messages from the scenario's target node to other nodes, or releases
-   * them for delivery.
-   */
+  /// Starts holding back all messages from the scenario's target node to other nodes, or releases
+  /// them for delivery.
   void delayAll(boolean held) {
     for (int other = 0; other < blockedLinks.length; other++) {
       if (other != target) {
@@ -63,10 +55,8 @@ final class ScenarioFaultInjector {
     }
   }
 
-  /**
-   * Blocks or unblocks writes. While they are blocked, only queries are generated and clients
-   * cannot reach nodes to retry commands.
-   */
+  /// Blocks or unblocks writes. While they are blocked, only queries are generated and clients
+  /// cannot reach nodes to retry commands.
   void blockWrites(boolean blocked) {
     if (blocked != writesBlocked) {
       writesBlocked = blocked;
@@ -79,7 +69,7 @@ final class ScenarioFaultInjector {
     }
   }
 
-  /** Runs the action after a delay, unless the scenario has ended by then. */
+  /// Runs the action after a delay, unless the scenario has ended by then.
   void schedule(long nanos, Runnable action) {
     Simulation simulation = cluster.simulation();
     simulation.world(
@@ -93,9 +83,8 @@ final class ScenarioFaultInjector {
         });
   }
 
-  /**
-   * Runs the action at the given interval, but at most once a millisecond, until the scenario ends.
-   */
+  /// Runs the action at the given interval, but at most once a millisecond, until the scenario
+  /// ends.
   void repeat(long nanos, Runnable action) {
     schedule(
         Math.max(nanos, 1_000_000),
@@ -105,7 +94,7 @@ final class ScenarioFaultInjector {
         });
   }
 
-  /** Polls the condition and runs the action once it holds. */
+  /// Polls the condition and runs the action once it holds.
   void runWhen(BooleanSupplier condition, Runnable action) {
     if (condition.getAsBoolean()) {
       action.run();

@@ -17,26 +17,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Faults that affect taking, sending, installing or storing snapshots. */
+/// Faults that affect taking, sending, installing or storing snapshots.
 sealed interface SnapshotFault extends Fault {
-  /**
-   * Keeps a node out of replication until it needs a snapshot to catch up.
-   *
-   * @param node the target; {@link Absence#DEPOSED} targets the leader instead, if there is one
-   */
+  /// Keeps a node out of replication until it needs a snapshot to catch up.
+  ///
+  /// @param node the target; [Absence#DEPOSED] targets the leader instead, if there is one
   record StaysBehind(NodeId node, Absence absence) implements SnapshotFault {
-    /** How the node is kept out of replication. */
+    /// How the node is kept out of replication.
     enum Absence {
       DOWN,
-      /**
-       * The node can neither send nor receive messages, while calls that it had accepted are still
-       * pending.
-       */
+      /// The node can neither send nor receive messages, while calls that it had accepted are still
+      /// pending.
       ALONE,
-      /**
-       * The leader can send but not receive. A new leader commits the old leader's last entries and
-       * compacts them into a snapshot before the old leader learns that they committed.
-       */
+      /// The leader can send but not receive. A new leader commits the old leader's last entries
+      /// and compacts them into a snapshot before the old leader learns that they committed.
       DEPOSED
     }
 
@@ -61,14 +55,12 @@ sealed interface SnapshotFault extends Fault {
     }
   }
 
-  /**
-   * Kills a process during the given snapshot step. If the step is part of a transfer, the node is
-   * first kept down until it needs a snapshot.
-   *
-   * @param changes the number of disk modifications in the step until the crash
-   * @param survival the probability that an unsynced sector survives a power cut, or {@link
-   *     Double#NaN} for no power cut
-   */
+  /// Kills a process during the given snapshot step. If the step is part of a transfer, the node is
+  /// first kept down until it needs a snapshot.
+  ///
+  /// @param changes the number of disk modifications in the step until the crash
+  /// @param survival the probability that an unsynced sector survives a power cut, or [Double#NaN]
+  ///   for no power cut
   record CrashInSnapshot(NodeId node, SnapshotStep step, int changes, double survival)
       implements SnapshotFault {
     @Override
@@ -93,7 +85,7 @@ sealed interface SnapshotFault extends Fault {
     }
   }
 
-  /** Temporarily fills a machine's disk during the given snapshot step. */
+  /// Temporarily fills a machine's disk during the given snapshot step.
   record FullInSnapshot(NodeId node, SnapshotStep step, int changes) implements SnapshotFault {
     private static final long FULL_NANOS = 700_000_000;
 
@@ -135,11 +127,9 @@ sealed interface SnapshotFault extends Fault {
     }
   }
 
-  /**
-   * Partitions a node until it needs a snapshot, then breaks its connections during the transfer.
-   *
-   * @param changes the number of disk modifications by the receiver until the connections break
-   */
+  /// Partitions a node until it needs a snapshot, then breaks its connections during the transfer.
+  ///
+  /// @param changes the number of disk modifications by the receiver until the connections break
   record CutInTransfer(NodeId node, int changes) implements SnapshotFault {
     @Override
     public FaultArea area() {
@@ -177,10 +167,8 @@ sealed interface SnapshotFault extends Fault {
     }
   }
 
-  /**
-   * Partitions a node until it needs a snapshot, then restarts the leader during the transfer. The
-   * next leader usually sends a different snapshot, while the receiver holds part of the first.
-   */
+  /// Partitions a node until it needs a snapshot, then restarts the leader during the transfer. The
+  /// next leader usually sends a different snapshot, while the receiver holds part of the first.
   record SenderDiesInTransfer(NodeId node) implements SnapshotFault {
     @Override
     public FaultArea area() {
@@ -209,14 +197,12 @@ sealed interface SnapshotFault extends Fault {
     }
   }
 
-  /**
-   * Corrupts stored snapshots, one chunk in each, and restarts the node. The last usable snapshot
-   * is corrupted only if other nodes can replace it.
-   *
-   * @param all true for all snapshots, false for only the newest
-   * @param order the seed that selects the chunks; with {@code all}, an even one also deletes a
-   *     database that can sync
-   */
+  /// Corrupts stored snapshots, one chunk in each, and restarts the node. The last usable snapshot
+  /// is corrupted only if other nodes can replace it.
+  ///
+  /// @param all true for all snapshots, false for only the newest
+  /// @param order the seed that selects the chunks; with `all`, an even one also deletes a database
+  ///   that can sync
   record RottenSnapshot(NodeId node, boolean all, long order) implements SnapshotFault {
 
     @Override
@@ -250,10 +236,8 @@ sealed interface SnapshotFault extends Fault {
       return () -> cluster.restart(slot);
     }
 
-    /**
-     * Corrupts one byte of a snapshot file. The byte is near the start of a page, because the end
-     * of a page may be unused padding.
-     */
+    /// Corrupts one byte of a snapshot file. The byte is near the start of a page, because the end
+    /// of a page may be unused padding.
     private static void damage(SimulatedFile file, Prng random) {
       if (file.size() > 0) {
         long page = random.nextLong(file.size() / SimulatedFile.PAGE);
@@ -263,10 +247,8 @@ sealed interface SnapshotFault extends Fault {
     }
   }
 
-  /**
-   * Deletes the database of a state machine that can sync, and restarts the node. It may have been
-   * the node's only copy, so the group must be able to do without that node.
-   */
+  /// Deletes the database of a state machine that can sync, and restarts the node. It may have been
+  /// the node's only copy, so the group must be able to do without that node.
   record LostDatabase(NodeId node) implements SnapshotFault {
     @Override
     public FaultArea area() {
@@ -290,7 +272,7 @@ sealed interface SnapshotFault extends Fault {
     }
   }
 
-  /** Corrupts a simulated database under its node, which must heal without an operator. */
+  /// Corrupts a simulated database under its node, which must heal without an operator.
   record CorruptDatabase(NodeId node, SimulatedDatabase.Corruption part) implements SnapshotFault {
     @Override
     public FaultArea area() {
@@ -309,7 +291,7 @@ sealed interface SnapshotFault extends Fault {
     }
   }
 
-  /** Counts the database as damaged, and returns the check to run before its node discards it. */
+  /// Counts the database as damaged, and returns the check to run before its node discards it.
   private static Runnable expectHealing(
       Cluster cluster, int slot, SimulatedDatabase<?, ?> database) {
     var budget = cluster.protocol().corruptionBudget();
@@ -322,7 +304,7 @@ sealed interface SnapshotFault extends Fault {
     };
   }
 
-  /** Fails the reads of all simulated databases at once, as an outage of shared storage does. */
+  /// Fails the reads of all simulated databases at once, as an outage of shared storage does.
   record UnreadableDatabases() implements SnapshotFault {
     @Override
     public FaultArea area() {
@@ -345,7 +327,7 @@ sealed interface SnapshotFault extends Fault {
     }
   }
 
-  /** Fills the disk of a simulated database, but not that of the log. */
+  /// Fills the disk of a simulated database, but not that of the log.
   record FullDatabase(NodeId node) implements SnapshotFault {
     @Override
     public FaultArea area() {
@@ -363,7 +345,7 @@ sealed interface SnapshotFault extends Fault {
     }
   }
 
-  /** Denies file descriptors to a simulated database, which its node must then reopen. */
+  /// Denies file descriptors to a simulated database, which its node must then reopen.
   record StarvedDatabase(NodeId node) implements SnapshotFault {
     @Override
     public FaultArea area() {
@@ -381,7 +363,7 @@ sealed interface SnapshotFault extends Fault {
     }
   }
 
-  /** Makes writing or restoring a snapshot take the given nanoseconds. */
+  /// Makes writing or restoring a snapshot take the given nanoseconds.
   record SlowState(NodeId node, long nanos) implements SnapshotFault {
     @Override
     public FaultArea area() {
@@ -403,7 +385,7 @@ sealed interface SnapshotFault extends Fault {
     }
   }
 
-  /** Makes each read on a view take the given nanoseconds, so that a restore finds a view open. */
+  /// Makes each read on a view take the given nanoseconds, so that a restore finds a view open.
   record SlowViews(NodeId node, long nanos) implements SnapshotFault {
     @Override
     public FaultArea area() {

@@ -7,7 +7,7 @@ import io.bowline.raft.testkit.disk.SnapshotStep;
 import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.faults.SnapshotFault.StaysBehind.Absence;
 
-/** Generates snapshot faults for {@link FaultGenerator}. */
+/// Generates snapshot faults for [FaultGenerator].
 final class SnapshotFaultGenerator {
   private static final long SECOND = 1_000_000_000L;
   private static final long MILLI = 1_000_000L;
@@ -60,7 +60,7 @@ final class SnapshotFaultGenerator {
         generator.pickTarget(), all[random.nextInt(all.length)]);
   }
 
-  /** Raises the feature level, so that a group starts to take metadata snapshots during faults. */
+  /// Raises the feature level, so that a group starts to take metadata snapshots during faults.
   private Fault raise() {
     return new MemberFault.Change(
         MembershipChangeKind.RAISE_FEATURE_LEVEL,

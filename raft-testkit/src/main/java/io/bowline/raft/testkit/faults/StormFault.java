@@ -12,24 +12,20 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
-/**
- * Scripted fault sequences that expose known Raft implementation mistakes, and that independent
- * random faults would almost never produce. They look up the current leader at injection time.
- */
+/// Scripted fault sequences that expose known Raft implementation mistakes, and that independent
+/// random faults would almost never produce. They look up the current leader at injection time.
 sealed interface StormFault extends Fault {
   @Override
   default FaultArea area() {
     return FaultArea.NODE;
   }
 
-  /**
-   * Reproduces Figure 8 of the Raft paper. In each round, the leader replicates to only one
-   * follower and crashes, and the previously crashed leader restarts.
-   *
-   * @param rounds the number of rounds
-   * @param roundNanos the mean time for which each leader replicates to one follower
-   * @param order the seed that selects the followers
-   */
+  /// Reproduces Figure 8 of the Raft paper. In each round, the leader replicates to only one
+  /// follower and crashes, and the previously crashed leader restarts.
+  ///
+  /// @param rounds the number of rounds
+  /// @param roundNanos the mean time for which each leader replicates to one follower
+  /// @param order the seed that selects the followers
   record Figure8(int rounds, long roundNanos, long order) implements StormFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -109,14 +105,12 @@ sealed interface StormFault extends Fault {
     }
   }
 
-  /**
-   * Tests that recovery does not trust the page cache. A process crashes between a write and its
-   * fsync, restarts, acknowledges the entries that it recovered, and then loses power
-   * (durability.md rule D-h).
-   *
-   * @param stallNanos how long fsync stalls before the crash
-   * @param aliveNanos the time from the restart to the power cut
-   */
+  /// Tests that recovery does not trust the page cache. A process crashes between a write and its
+  /// fsync, restarts, acknowledges the entries that it recovered, and then loses power
+  /// (durability.md rule D-h).
+  ///
+  /// @param stallNanos how long fsync stalls before the crash
+  /// @param aliveNanos the time from the restart to the power cut
   record CacheStorm(NodeId node, long stallNanos, long aliveNanos) implements StormFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -131,10 +125,8 @@ sealed interface StormFault extends Fault {
     }
   }
 
-  /**
-   * Stalls a follower's disk while one leader appends entries and the next overwrites them. All the
-   * writes then complete at once.
-   */
+  /// Stalls a follower's disk while one leader appends entries and the next overwrites them. All
+  /// the writes then complete at once.
   record AbaStorm(NodeId node, long nanos) implements StormFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -162,7 +154,7 @@ sealed interface StormFault extends Fault {
     }
   }
 
-  /** Lets the leader reach only a randomly chosen bare majority. */
+  /// Lets the leader reach only a randomly chosen bare majority.
   record MinimalQuorum(long order) implements StormFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -191,7 +183,7 @@ sealed interface StormFault extends Fault {
     }
   }
 
-  /** Crashes the leader, then cuts the power of all machines during the following election. */
+  /// Crashes the leader, then cuts the power of all machines during the following election.
   record ElectionPowerCut(long afterNanos, double survival) implements StormFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -209,12 +201,10 @@ sealed interface StormFault extends Fault {
     }
   }
 
-  /**
-   * Crashes the leader after it applies a client's command but before it replies.
-   *
-   * @param clientToo whether the client also crashes; otherwise it retries at the next leader in
-   *     the same session
-   */
+  /// Crashes the leader after it applies a client's command but before it replies.
+  ///
+  /// @param clientToo whether the client also crashes; otherwise it retries at the next leader in
+  ///   the same session
   record Unanswered(boolean clientToo) implements StormFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -250,7 +240,7 @@ sealed interface StormFault extends Fault {
     }
   }
 
-  /** Holds a node's outgoing messages while it loses power and restarts, then delivers them. */
+  /// Holds a node's outgoing messages while it loses power and restarts, then delivers them.
   record RejoinStorm(NodeId node, long downNanos) implements StormFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -267,13 +257,12 @@ sealed interface StormFault extends Fault {
     }
   }
 
-  /**
-   * Proposes commands on the leader at a fixed rate, so that a concurrent fault finds some pending.
-   *
-   * @param count the commands in each batch
-   * @param paddingBytes the padding of each command
-   * @param gapNanos the interval between batches
-   */
+  /// Proposes commands on the leader at a fixed rate, so that a concurrent fault finds some
+  /// pending.
+  ///
+  /// @param count the commands in each batch
+  /// @param paddingBytes the padding of each command
+  /// @param gapNanos the interval between batches
   record LeaderWrites(int count, int paddingBytes, long gapNanos) implements StormFault {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -281,13 +270,12 @@ sealed interface StormFault extends Fault {
     }
   }
 
-  /**
-   * Makes the leader of three nodes commit after its successor's election. It is suspended while it
-   * stores a large entry that only one follower has. That follower is elected, but cannot replicate
-   * the entry. The old leader resumes, finishes its write, and has a majority in its old term.
-   *
-   * @param nanos how long the leader is suspended
-   */
+  /// Makes the leader of three nodes commit after its successor's election. It is suspended while
+  /// it stores a large entry that only one follower has. That follower is elected, but cannot
+  /// replicate the entry. The old leader resumes, finishes its write, and has a majority in its old
+  /// term.
+  ///
+  /// @param nanos how long the leader is suspended
   record LateCommit(long nanos) implements StormFault {
     private static final long REPLICATION_NANOS = 250_000_000;
     private static final int ENTRY_BYTES = 1_000;
@@ -318,12 +306,10 @@ sealed interface StormFault extends Fault {
     }
   }
 
-  /**
-   * Reads at a fixed rate, so that a read meets a state that lasts only a few milliseconds. A mode
-   * that needs the leader is used there, and the others on every node.
-   *
-   * @param gapNanos the interval between reads
-   */
+  /// Reads at a fixed rate, so that a read meets a state that lasts only a few milliseconds. A mode
+  /// that needs the leader is used there, and the others on every node.
+  ///
+  /// @param gapNanos the interval between reads
   record LocalReads(Mode mode, long gapNanos) implements StormFault {
     enum Mode {
       LINEARIZABLE,

@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.faults;
 import io.bowline.raft.testkit.cluster.settings.ClusterSettings;
 import io.bowline.raft.testkit.engine.Prng;
 
-/** Generates {@link TimingStorm} scenarios for {@link FaultGenerator}. */
+/// Generates [TimingStorm] scenarios for [FaultGenerator].
 final class TimingFaultGenerator {
   private static final long SECOND = 1_000_000_000L;
   private static final long MILLI = 1_000_000L;

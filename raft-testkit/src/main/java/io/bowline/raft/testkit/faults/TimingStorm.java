@@ -9,16 +9,14 @@ import io.bowline.raft.testkit.cluster.process.SimulatedEnvironment;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.testkit.simulation.FaultArea;
 
-/**
- * Fault scenarios in which an operation completes after it has become obsolete, such as a log read
- * for a closed connection, an fsync of overwritten entries, or a vote request that arrives after a
- * heartbeat. Like {@link StormFault}, they look up the current leader at injection time.
- */
+/// Fault scenarios in which an operation completes after it has become obsolete, such as a log read
+/// for a closed connection, an fsync of overwritten entries, or a vote request that arrives after a
+/// heartbeat. Like [StormFault], they look up the current leader at injection time.
 sealed interface TimingStorm extends Fault {
-  /** The interval at which a scenario polls for a condition. */
+  /// The interval at which a scenario polls for a condition.
   long POLL_NANOS = 20_000_000;
 
-  /** Enough time to elect a leader in the absence of other faults. */
+  /// Enough time to elect a leader in the absence of other faults.
   long ELECTION_WAIT_NANOS = 3_000_000_000L;
 
   @Override
@@ -26,14 +24,12 @@ sealed interface TimingStorm extends Fault {
     return FaultArea.NODE;
   }
 
-  /**
-   * Makes a follower lag, then resets its connection while the leader reads old entries for it from
-   * disk. The read completes for a replication stream that no longer exists.
-   *
-   * @param behindNanos how long the follower is partitioned first
-   * @param readNanos how long each read takes
-   * @param follower the follower's position among the nodes after the leader
-   */
+  /// Makes a follower lag, then resets its connection while the leader reads old entries for it
+  /// from disk. The read completes for a replication stream that no longer exists.
+  ///
+  /// @param behindNanos how long the follower is partitioned first
+  /// @param readNanos how long each read takes
+  /// @param follower the follower's position among the nodes after the leader
   record LateReadBack(long behindNanos, long readNanos, int follower) implements TimingStorm {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -58,11 +54,9 @@ sealed interface TimingStorm extends Fault {
       };
     }
 
-    /**
-     * Breaks the connection between leader and follower whenever the leader has a background task
-     * pending, in order to hit a log read for that follower. Does so repeatedly, because the task
-     * may be something else.
-     */
+    /// Breaks the connection between leader and follower whenever the leader has a background task
+    /// pending, in order to hit a log read for that follower. Does so repeatedly, because the task
+    /// may be something else.
     private void disconnectDuringReads(
         Cluster cluster,
         ScenarioFaultInjector injector,
@@ -78,10 +72,8 @@ sealed interface TimingStorm extends Fault {
     }
   }
 
-  /**
-   * Fills the disk and stalls the background task that preallocates log files. Once the log runs
-   * out of allocated space, its writes must wait until the fault ends (durability.md rule D-e).
-   */
+  /// Fills the disk and stalls the background task that preallocates log files. Once the log runs
+  /// out of allocated space, its writes must wait until the fault ends (durability.md rule D-e).
   record HeldForRoom(NodeId node) implements TimingStorm {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -100,13 +92,11 @@ sealed interface TimingStorm extends Fault {
     }
   }
 
-  /**
-   * Tests that a node ignores a vote request right after hearing from a leader (thesis §4.2.3). The
-   * leader's messages are held until another node requests votes, and then delivered just before
-   * that request.
-   *
-   * @param lateNanos the delay of the vote request
-   */
+  /// Tests that a node ignores a vote request right after hearing from a leader (thesis §4.2.3).
+  /// The leader's messages are held until another node requests votes, and then delivered just
+  /// before that request.
+  ///
+  /// @param lateNanos the delay of the vote request
   record LateVoteRequest(long lateNanos) implements TimingStorm {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -134,10 +124,8 @@ sealed interface TimingStorm extends Fault {
     }
   }
 
-  /**
-   * Isolates the group's first leader as soon as it sends a message, so that the next leader
-   * overwrites its log from index 1.
-   */
+  /// Isolates the group's first leader as soon as it sends a message, so that the next leader
+  /// overwrites its log from index 1.
   record FirstLeaderAlone() implements TimingStorm {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -176,13 +164,11 @@ sealed interface TimingStorm extends Fault {
     }
   }
 
-  /**
-   * Crashes the leader, and stalls the followers' disks once a new leader is elected. Clients retry
-   * commands with different deadlines in one batch, and the earliest expire before anything
-   * commits.
-   *
-   * @param nanos how long the disks stall
-   */
+  /// Crashes the leader, and stalls the followers' disks once a new leader is elected. Clients
+  /// retry commands with different deadlines in one batch, and the earliest expire before anything
+  /// commits.
+  ///
+  /// @param nanos how long the disks stall
   record ApartDeadlines(long nanos) implements TimingStorm {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -218,12 +204,10 @@ sealed interface TimingStorm extends Fault {
     }
   }
 
-  /**
-   * Tests that reads time out even when there are no writes. Stops all writes and repeatedly blocks
-   * the leader's state machine for longer than the read timeout.
-   *
-   * @param nanos how long the state machine blocks each time
-   */
+  /// Tests that reads time out even when there are no writes. Stops all writes and repeatedly
+  /// blocks the leader's state machine for longer than the read timeout.
+  ///
+  /// @param nanos how long the state machine blocks each time
   record OnlyReads(long nanos) implements TimingStorm {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -252,12 +236,10 @@ sealed interface TimingStorm extends Fault {
     }
   }
 
-  /**
-   * Partitions the leader from its peers, but not from clients. After it rejoins, the first send
-   * that would repair its log fails while the connection stays open.
-   *
-   * @param aloneNanos how long the partition lasts after a new leader is elected
-   */
+  /// Partitions the leader from its peers, but not from clients. After it rejoins, the first send
+  /// that would repair its log fails while the connection stays open.
+  ///
+  /// @param aloneNanos how long the partition lasts after a new leader is elected
   record RepairFails(long aloneNanos) implements TimingStorm {
     @Override
     public Runnable strike(Cluster cluster) {
@@ -279,10 +261,8 @@ sealed interface TimingStorm extends Fault {
       };
     }
 
-    /**
-     * Each time the former leader rejects an AppendEntries because its log conflicts, makes the
-     * next AppendEntries to it fail to send.
-     */
+    /// Each time the former leader rejects an AppendEntries because its log conflicts, makes the
+    /// next AppendEntries to it fail to send.
     private record RepairBlocker(ScenarioFaultInjector injector, int old)
         implements SimulatedNetwork.Observer {
       @Override
@@ -301,14 +281,12 @@ sealed interface TimingStorm extends Fault {
     }
   }
 
-  /**
-   * Stalls a leader's fsync of unreplicated entries. The next leader overwrites them and announces
-   * its commit index over a new connection before the fsync returns. That fsync must not count for
-   * the replacement entries (durability.md rule O3). Client writes are blocked so that the first
-   * probe on the new connection matches.
-   *
-   * @param stallNanos how long the fsync takes
-   */
+  /// Stalls a leader's fsync of unreplicated entries. The next leader overwrites them and announces
+  /// its commit index over a new connection before the fsync returns. That fsync must not count for
+  /// the replacement entries (durability.md rule O3). Client writes are blocked so that the first
+  /// probe on the new connection matches.
+  ///
+  /// @param stallNanos how long the fsync takes
   record OverwriteInForce(long stallNanos) implements TimingStorm {
     private static final long WRITES_NANOS = 200_000_000;
     private static final long COMMIT_NANOS = 200_000_000;

@@ -16,14 +16,12 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/**
- * Runs {@link MemberFault.LastOfTwo}: shrinks the group to two voters, demotes the leader, and
- * restarts it before it has replicated the final membership entry.
- */
+/// Runs [MemberFault.LastOfTwo]: shrinks the group to two voters, demotes the leader, and restarts
+/// it before it has replicated the final membership entry.
 final class TwoVoterRemovalScenario {
   private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(2);
 
-  /** Enough time for the leader to fsync its last entry. */
+  /// Enough time for the leader to fsync its last entry.
   private static final long FSYNC_WAIT_NANOS = 200_000_000L;
 
   private final Cluster cluster;
@@ -39,7 +37,7 @@ final class TwoVoterRemovalScenario {
     this.injector = new ScenarioFaultInjector(cluster, leader);
   }
 
-  /** Starts the scenario and returns the action that aborts it. */
+  /// Starts the scenario and returns the action that aborts it.
   static Runnable begin(Cluster cluster) {
     Membership now = cluster.protocol().members().committed();
     int leader = cluster.leaderSlot();
@@ -59,10 +57,8 @@ final class TwoVoterRemovalScenario {
     return steps::end;
   }
 
-  /**
-   * Builds a membership change, such as a demotion, for every follower except the one that stays a
-   * voter throughout the scenario.
-   */
+  /// Builds a membership change, such as a demotion, for every follower except the one that stays a
+  /// voter throughout the scenario.
   private List<MemberChange> changesForExtraVoters(Function<NodeId, MemberChange> change) {
     return others.stream().skip(1).map(change).toList();
   }

@@ -4,7 +4,7 @@ import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.service.Seam;
 import io.bowline.raft.testkit.simulation.Thrown;
 
-/** Generates user code faults for {@link FaultGenerator}. */
+/// Generates user code faults for [FaultGenerator].
 final class UserCodeFaultGenerator {
   private static final long SECOND = 1_000_000_000L;
   private static final long MILLI = 1_000_000L;
@@ -33,10 +33,8 @@ final class UserCodeFaultGenerator {
     return random.logUniform(lowSeconds * SECOND, highSeconds * SECOND);
   }
 
-  /**
-   * Returns how many consecutive calls to user code a fault affects. Usually one, because a state
-   * machine that keeps throwing would halt its node after every restart.
-   */
+  /// Returns how many consecutive calls to user code a fault affects. Usually one, because a state
+  /// machine that keeps throwing would halt its node after every restart.
   private int times() {
     return random.nextInt(3) > 0 ? 1 : 1 + random.nextInt(20);
   }

@@ -10,12 +10,10 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
 import net.jqwik.api.arbitraries.ArbitraryDecorator;
 
-/**
- * Generates fault schedules. By default a schedule has up to six faults, which start within ten
- * seconds and last 0.1 to 5 seconds each.
- *
- * <p>Immutable. Times are whole milliseconds, so that a shrunk schedule is easy to read.
- */
+/// Generates fault schedules. By default a schedule has up to six faults, which start within ten
+/// seconds and last 0.1 to 5 seconds each.
+///
+/// Immutable. Times are whole milliseconds, so that a shrunk schedule is easy to read.
 public final class FaultScheduleArbitrary extends ArbitraryDecorator<FaultSchedule> {
   private static final long NANOS_PER_MILLI = 1_000_000;
 
@@ -61,32 +59,28 @@ public final class FaultScheduleArbitrary extends ArbitraryDecorator<FaultSchedu
     this.maxFaults = maxFaults;
   }
 
-  /**
-   * Returns a copy whose faults start at most {@code time} after the run begins.
-   *
-   * @throws IllegalArgumentException if the time is negative
-   */
+  /// Returns a copy whose faults start at most `time` after the run begins.
+  ///
+  /// @throws IllegalArgumentException if the time is negative
   public FaultScheduleArbitrary within(Duration time) {
     return new FaultScheduleArbitrary(fault, time, shortest, longest, minFaults, maxFaults);
   }
 
-  /**
-   * Returns a copy whose fault durations lie in the given range, truncated to milliseconds. A fault
-   * that has its own duration, such as a pause, keeps it.
-   *
-   * @throws IllegalArgumentException if the minimum is negative or exceeds the maximum
-   */
+  /// Returns a copy whose fault durations lie in the given range, truncated to milliseconds. A
+  /// fault that has its own duration, such as a pause, keeps it.
+  ///
+  /// @throws IllegalArgumentException if the minimum is negative or exceeds the maximum
   public FaultScheduleArbitrary lasting(Duration min, Duration max) {
     return new FaultScheduleArbitrary(fault, within, min, max, minFaults, maxFaults);
   }
 
-  /** Returns a copy that generates at least {@code count} faults, raising the maximum if needed. */
+  /// Returns a copy that generates at least `count` faults, raising the maximum if needed.
   public FaultScheduleArbitrary atLeast(int count) {
     return new FaultScheduleArbitrary(
         fault, within, shortest, longest, count, Math.max(count, maxFaults));
   }
 
-  /** Returns a copy that generates at most {@code count} faults, lowering the minimum if needed. */
+  /// Returns a copy that generates at most `count` faults, lowering the minimum if needed.
   public FaultScheduleArbitrary atMost(int count) {
     return new FaultScheduleArbitrary(
         fault, within, shortest, longest, Math.min(minFaults, count), count);

@@ -12,16 +12,16 @@ import net.jqwik.api.lifecycle.TryExecutionResult;
 import net.jqwik.api.lifecycle.TryExecutor;
 import net.jqwik.api.lifecycle.TryLifecycleContext;
 
-/** The jqwik lifecycle hook that implements {@link Pictured}. Only jqwik instantiates it. */
+/// The jqwik lifecycle hook that implements [Pictured]. Only jqwik instantiates it.
 public final class PictureHook implements AroundPropertyHook, AroundTryHook {
-  /** Whether the property's first failure occurred again when its run was replayed. */
+  /// Whether the property's first failure occurred again when its run was replayed.
   private enum FirstFailure {
     NONE_YET,
     REPRODUCIBLE,
     NOT_REPRODUCIBLE
   }
 
-  /** Creates the hook; called by jqwik. */
+  /// Creates the hook; called by jqwik.
   public PictureHook() {}
 
   @Override

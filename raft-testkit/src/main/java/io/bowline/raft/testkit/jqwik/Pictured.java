@@ -8,12 +8,10 @@ import java.lang.annotation.Target;
 import net.jqwik.api.lifecycle.AddLifecycleHook;
 import net.jqwik.api.lifecycle.PropagationMode;
 
-/**
- * Writes a space-time diagram of the shrunk run when a property fails, and adds the file's path to
- * the failure message. Put it on a property that calls {@link RaftProperty#run}, or on its class.
- *
- * <p>A failure that cannot be reproduced is reported as such and is not shrunk.
- */
+/// Writes a space-time diagram of the shrunk run when a property fails, and adds the file's path to
+/// the failure message. Put it on a property that calls [RaftProperty#run], or on its class.
+///
+/// A failure that cannot be reproduced is reported as such and is not shrunk.
 @Target({ElementType.METHOD, ElementType.TYPE, ElementType.ANNOTATION_TYPE})
 @Retention(RetentionPolicy.RUNTIME)
 @Documented

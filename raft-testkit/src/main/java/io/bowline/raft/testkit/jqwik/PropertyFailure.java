@@ -14,10 +14,8 @@ import java.io.IOException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The failure of one try of a property. It carries what a replay needs, because jqwik discards most
- * failures, and only the final one is worth a search or a picture.
- */
+/// The failure of one try of a property. It carries what a replay needs, because jqwik discards
+/// most failures, and only the final one is worth a search or a picture.
 final class PropertyFailure extends AssertionError {
   private static final long serialVersionUID = 1L;
 
@@ -30,10 +28,10 @@ final class PropertyFailure extends AssertionError {
 
   private final transient Run run;
 
-  /** Null if no list can explain the failure, or if the search has been done. */
+  /// Null if no list can explain the failure, or if the search has been done.
   private transient @Nullable CommandReport<?, ?> commands;
 
-  /** Changes once, because jqwik lets only a registered hook replace a property's failure. */
+  /// Changes once, because jqwik lets only a registered hook replace a property's failure.
   private volatile String message;
 
   private PropertyFailure(String message, Run run, @Nullable CommandReport<?, ?> commands) {
@@ -43,11 +41,9 @@ final class PropertyFailure extends AssertionError {
     this.commands = commands;
   }
 
-  /**
-   * Creates the failure of a run, without calling the user's code.
-   *
-   * @param recorded the plan with the run's faults, for the replay line
-   */
+  /// Creates the failure of a run, without calling the user's code.
+  ///
+  /// @param recorded the plan with the run's faults, for the replay line
   static PropertyFailure of(
       RunPlan plan,
       RunPlan recorded,
@@ -62,7 +58,7 @@ final class PropertyFailure extends AssertionError {
         CommandReport.of(application, violation, recorder).orElse(null));
   }
 
-  /** Replays the run, and returns whether it is deterministic. */
+  /// Replays the run, and returns whether it is deterministic.
   boolean repeats() {
     SimulationFailure seen = run.violation;
     var found = new CampaignFailure(run.plan, seen.check(), seen.step(), summary());
@@ -74,10 +70,9 @@ final class PropertyFailure extends AssertionError {
     return message;
   }
 
-  /**
-   * Puts a list of commands at the start of the message, if they alone repeat the failure. A replay
-   * may differ only because the try has ended, so without a list the message stays as it is.
-   */
+  /// Puts a list of commands at the start of the message, if they alone repeat the failure. A
+  /// replay may differ only because the try has ended, so without a list the message stays as it
+  /// is.
   PropertyFailure addCommands() {
     if (commands != null) {
       boolean repeats = repeats();
@@ -87,12 +82,12 @@ final class PropertyFailure extends AssertionError {
     return this;
   }
 
-  /** Returns the report for a run that is not deterministic. */
+  /// Returns the report for a run that is not deterministic.
   AssertionError asUnrepeatable() {
     return new AssertionError(describeUnrepeatable(), run.violation);
   }
 
-  /** Draws the run, and returns the complete report. */
+  /// Draws the run, and returns the complete report.
   AssertionError withPicture(String name) {
     String picture = Replays.silently(() -> writeDiagram(name));
     return new AssertionError(

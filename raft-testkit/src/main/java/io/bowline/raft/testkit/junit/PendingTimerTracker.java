@@ -4,12 +4,10 @@ import io.bowline.raft.testkit.report.ReportLines;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Notices a {@link SimTest} method whose runs end before a timer is due. That is only a warning,
- * because a recurring timer is always pending. Thread-safe.
- */
+/// Notices a [SimTest] method whose runs end before a timer is due. That is only a warning, because
+/// a recurring timer is always pending. Thread-safe.
 final class PendingTimerTracker {
-  /** The least time until a deadline at the end of any run, or null if no timer was pending. */
+  /// The least time until a deadline at the end of any run, or null if no timer was pending.
   private @Nullable Duration earliest;
 
   synchronized void onPendingTimer(Duration untilDeadline) {

@@ -5,12 +5,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Builds the Maven command that reruns one test from the project root.
- *
- * @param root the outermost directory with a {@code pom.xml}, or {@code null} outside a Maven build
- * @param module the directory of the module in which the test runs
- */
+/// Builds the Maven command that reruns one test from the project root.
+///
+/// @param root the outermost directory with a `pom.xml`, or `null` outside a Maven build
+/// @param module the directory of the module in which the test runs
 record RerunCommand(@Nullable Path root, Path module) {
   static RerunCommand forWorkingDirectory() {
     return forModule(Path.of("").toAbsolutePath());
@@ -24,7 +22,7 @@ record RerunCommand(@Nullable Path root, Path module) {
     return new RerunCommand(root, module);
   }
 
-  /** Returns a command such as {@code mvn -q test -Dtest=BankSimTest#keepsBalance}. */
+  /// Returns a command such as `mvn -q test -Dtest=BankSimTest#keepsBalance`.
   String commandFor(Class<?> type, Method test) {
     String name = type.getName().substring(type.getPackageName().length()).replaceFirst("^\\.", "");
     String selector = name + "#" + test.getName();
@@ -45,10 +43,8 @@ record RerunCommand(@Nullable Path root, Path module) {
         + (selector.contains("$") ? "'" + selector + "'" : selector);
   }
 
-  /**
-   * Converts a module-relative path to a path relative to the project root, where the user runs the
-   * command.
-   */
+  /// Converts a module-relative path to a path relative to the project root, where the user runs
+  /// the command.
   Path relativeToRoot(Path file) {
     return root == null || file.isAbsolute() ? file : root.relativize(module).resolve(file);
   }

@@ -18,7 +18,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Sums up what the runs of one {@link SimTest} method have exercised. Thread-safe. */
+/// Sums up what the runs of one [SimTest] method have exercised. Thread-safe.
 final class RunTotals {
   private long runs;
   private long snapshots;
@@ -30,7 +30,7 @@ final class RunTotals {
   private long runsWithPartition;
   private long runsWithLeaderChange;
 
-  /** The runs that asked for random faults, but whose calm period covered their whole length. */
+  /// The runs that asked for random faults, but whose calm period covered their whole length.
   private long calmRuns;
 
   private final Map<String, Counts> commands = new TreeMap<>();
@@ -68,10 +68,8 @@ final class RunTotals {
         .anyMatch(calm -> calm.atNanos() == 0 && calm.lengthNanos() >= length.toNanos());
   }
 
-  /**
-   * Prints the totals for the named test. Uses standard output, because build tools do not show
-   * JUnit's report entries.
-   */
+  /// Prints the totals for the named test. Uses standard output, because build tools do not show
+  /// JUnit's report entries.
   synchronized void print(String test) {
     if (runs > 0) {
       System.out.printf(

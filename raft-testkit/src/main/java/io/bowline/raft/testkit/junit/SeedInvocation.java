@@ -14,10 +14,8 @@ import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.jupiter.api.extension.TestTemplateInvocationContext;
 import org.opentest4j.TestAbortedException;
 
-/**
- * Runs a {@link SimTest} method with one seed. It supplies the {@link SimCluster} parameter and, on
- * failure, sets the shared flag that skips the remaining seeds.
- */
+/// Runs a [SimTest] method with one seed. It supplies the [SimCluster] parameter and, on failure,
+/// sets the shared flag that skips the remaining seeds.
 final class SeedInvocation
     implements TestTemplateInvocationContext,
         ParameterResolver,
@@ -61,7 +59,7 @@ final class SeedInvocation
     return cluster;
   }
 
-  /** Adds the seed and replay command to assertion failures from the test method itself. */
+  /// Adds the seed and replay command to assertion failures from the test method itself.
   @Override
   public void handleTestExecutionException(ExtensionContext context, Throwable thrown)
       throws Throwable {

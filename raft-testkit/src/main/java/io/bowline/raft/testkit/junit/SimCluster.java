@@ -14,10 +14,8 @@ import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * The simulated cluster that a {@link SimTest} method receives for one seed. Each call to {@code
- * run} simulates a new cluster on the calling thread. Not thread-safe.
- */
+/// The simulated cluster that a [SimTest] method receives for one seed. Each call to `run`
+/// simulates a new cluster on the calling thread. Not thread-safe.
 public final class SimCluster {
   private final RunPlan plan;
   private final FailureReport failure;
@@ -40,29 +38,25 @@ public final class SimCluster {
     this.timers = timers;
   }
 
-  /**
-   * Returns the plan defined by the annotation and the seed. Pass a modified copy to {@link
-   * #run(RunPlan, Application)} to customize the run.
-   */
+  /// Returns the plan defined by the annotation and the seed. Pass a modified copy to
+  /// [#run(RunPlan, Application)] to customize the run.
   public RunPlan plan() {
     return plan;
   }
 
-  /**
-   * Starts the cluster, runs the client workload while injecting faults, then ends all faults and
-   * waits for the cluster to converge. The testkit's checks and the application's checks apply at
-   * every step.
-   *
-   * @return the run's report, for further assertions
-   * @throws AssertionError if a check detects a violation; the message gives the check, the few
-   *     commands that show the bug if they alone do, a replay command, a shrunk fault schedule and
-   *     the path of a diagram
-   */
+  /// Starts the cluster, runs the client workload while injecting faults, then ends all faults and
+  /// waits for the cluster to converge. The testkit's checks and the application's checks apply at
+  /// every step.
+  ///
+  /// @return the run's report, for further assertions
+  /// @throws AssertionError if a check detects a violation; the message gives the check, the few
+  ///   commands that show the bug if they alone do, a replay command, a shrunk fault schedule and
+  ///   the path of a diagram
   public RunReport run(Application<?, ?> application) {
     return run(plan, application);
   }
 
-  /** Like {@link #run(Application)}, but with a custom plan derived from {@link #plan()}. */
+  /// Like [#run(Application)], but with a custom plan derived from [#plan()].
   public RunReport run(RunPlan customPlan, Application<?, ?> application) {
     used = true;
     // These failures depend on no seed, so they need no replay and no shrinking.
@@ -92,15 +86,13 @@ public final class SimCluster {
     return report;
   }
 
-  /**
-   * Returns, for each completed run, how often the state machine's snapshot and persistence methods
-   * were called.
-   */
+  /// Returns, for each completed run, how often the state machine's snapshot and persistence
+  /// methods were called.
   List<StateCalls> stateCalls() {
     return stateCalls;
   }
 
-  /** Returns whether {@code run} was called. A test that never calls it checks nothing. */
+  /// Returns whether `run` was called. A test that never calls it checks nothing.
   boolean isUsed() {
     return used;
   }

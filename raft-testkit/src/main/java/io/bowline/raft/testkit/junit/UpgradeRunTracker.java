@@ -4,9 +4,7 @@ import io.bowline.raft.testkit.Application;
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.checks.calls.DeclarationCheck;
 
-/**
- * Notices a {@link SimTest} method that supplies an older version and never runs it. Thread-safe.
- */
+/// Notices a [SimTest] method that supplies an older version and never runs it. Thread-safe.
 final class UpgradeRunTracker {
   private volatile boolean hasOlderVersion;
   private volatile boolean hasUpgraded;

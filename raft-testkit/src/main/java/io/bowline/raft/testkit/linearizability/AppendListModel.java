@@ -4,10 +4,8 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The sequential model of an append-only list; see {@link Models#appendList}. Its state is the text
- * that a read returns.
- */
+/// The sequential model of an append-only list; see [Models#appendList]. Its state is the text that
+/// a read returns.
 final class AppendListModel implements Model<String, Call, String> {
   @Override
   public Object key(Call call) {
@@ -42,11 +40,9 @@ final class AppendListModel implements Model<String, Call, String> {
     return list.chars().filter(c -> c == ',').count();
   }
 
-  /**
-   * Returns a filter that rejects list states that contradict the observed reads. Elements are
-   * never removed, so a valid state is either a prefix or an extension of the longest list that was
-   * read.
-   */
+  /// Returns a filter that rejects list states that contradict the observed reads. Elements are
+  /// never removed, so a valid state is either a prefix or an extension of the longest list that
+  /// was read.
   @Override
   public Predicate<String> reachable(List<String> outputs) {
     String longest = "";

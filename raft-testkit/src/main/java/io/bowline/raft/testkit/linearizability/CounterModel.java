@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.linearizability;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The sequential model of a counter; see {@link Models#counter}. */
+/// The sequential model of a counter; see [Models#counter].
 final class CounterModel implements Model<Long, Call, String> {
   private final boolean monotonic;
 

@@ -4,11 +4,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/**
- * Shrinks a non-linearizable history to a minimal set of contradictory replies. It discards an
- * operation's reply, which makes the outcome unknown, but keeps the operation. Removing a write
- * entirely would make a correct read of its value look like a violation.
- */
+/// Shrinks a non-linearizable history to a minimal set of contradictory replies. It discards an
+/// operation's reply, which makes the outcome unknown, but keeps the operation. Removing a write
+/// entirely would make a correct read of its value look like a violation.
 final class CounterexampleMinimizer<S, I, O> {
   private final Model<S, I, O> model;
   private final Budget budget;
@@ -40,10 +38,8 @@ final class CounterexampleMinimizer<S, I, O> {
     return new Verdict.Violated<>(searched + steps, key, List.copyOf(kept), others(), minimal);
   }
 
-  /**
-   * Drops replies from the end of the history, using binary search to find the shortest prefix that
-   * is still not linearizable.
-   */
+  /// Drops replies from the end of the history, using binary search to find the shortest prefix
+  /// that is still not linearizable.
   private void trimToShortestPrefix() {
     int enough = kept.size();
     int tooFew = 0;
@@ -58,11 +54,8 @@ final class CounterexampleMinimizer<S, I, O> {
     kept.subList(enough, kept.size()).clear();
   }
 
-  /**
-   * Discards each chunk of {@code size} replies without which the history is still not
-   * linearizable. One pass suffices, because discarding other replies can never make a needed chunk
-   * unnecessary.
-   */
+  /// Discards each chunk of `size` replies without which the history is still not linearizable. One
+  /// pass suffices, because discarding other replies can never make a needed chunk unnecessary.
   private void dropChunks(int size) {
     for (int from = 0; from < kept.size(); ) {
       int to = Math.min(from + size, kept.size());
@@ -103,10 +96,8 @@ final class CounterexampleMinimizer<S, I, O> {
     return all;
   }
 
-  /**
-   * Returns whether the list contains this very object. {@code equals} would not do, because a
-   * history may contain distinct but equal operations.
-   */
+  /// Returns whether the list contains this very object. `equals` would not do, because a history
+  /// may contain distinct but equal operations.
   @SuppressWarnings("ReferenceEquality") // compares identities
   private static <T> boolean containsInstance(List<T> some, T one) {
     for (T each : some) {

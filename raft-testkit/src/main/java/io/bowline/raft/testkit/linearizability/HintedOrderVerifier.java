@@ -4,20 +4,16 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/**
- * Verifies in one pass that sorting one key's operations by their hints (presumed positions, such
- * as log indexes) gives a linearization. This accepts a correct history of any length without a
- * search. The hints are not trusted: an order that fails here proves nothing, and the search runs
- * as usual.
- */
+/// Verifies in one pass that sorting one key's operations by their hints (presumed positions, such
+/// as log indexes) gives a linearization. This accepts a correct history of any length without a
+/// search. The hints are not trusted: an order that fails here proves nothing, and the search runs
+/// as usual.
 final class HintedOrderVerifier {
   private HintedOrderVerifier() {}
 
-  /**
-   * Returns whether sorting the operations by their hints (presumed positions, such as log indexes)
-   * gives a valid linearization. Operations with neither a reply nor a hint are assumed to have had
-   * no effect.
-   */
+  /// Returns whether sorting the operations by their hints (presumed positions, such as log
+  /// indexes) gives a valid linearization. Operations with neither a reply nor a hint are assumed
+  /// to have had no effect.
   static <S, I, O> boolean explains(Model<S, I, O> model, List<Operation<I, O>> operations) {
     List<Operation<I, O>> order = new ArrayList<>();
     for (Operation<I, O> operation : operations) {

@@ -3,16 +3,14 @@ package io.bowline.raft.testkit.linearizability;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Records client operations for a linearizability check. Record each invocation before sending the
- * request, and each return after receiving the reply. The order of recording defines the history,
- * so no clock is needed. Thread-safe.
- *
- * @param <I> the request type
- * @param <O> the reply type
- */
+/// Records client operations for a linearizability check. Record each invocation before sending the
+/// request, and each return after receiving the reply. The order of recording defines the history,
+/// so no clock is needed. Thread-safe.
+///
+/// @param <I> the request type
+/// @param <O> the reply type
 public final class HistoryRecorder<I, O> {
-  /** A handle for recording the outcome of a pending operation. */
+  /// A handle for recording the outcome of a pending operation.
   public final class Asked {
     private final int index;
 
@@ -20,18 +18,14 @@ public final class HistoryRecorder<I, O> {
       this.index = index;
     }
 
-    /**
-     * Records the reply.
-     *
-     * @throws IllegalStateException if a reply was already recorded
-     */
+    /// Records the reply.
+    ///
+    /// @throws IllegalStateException if a reply was already recorded
     public void returned(O output) {
       answer(index, output);
     }
 
-    /**
-     * Omits the operation from the history. Call this only if it is certain never to take effect.
-     */
+    /// Omits the operation from the history. Call this only if it is certain never to take effect.
     public void hadNoEffect() {
       leaveOut(index);
     }
@@ -41,15 +35,13 @@ public final class HistoryRecorder<I, O> {
   private final List<Boolean> included = new ArrayList<>();
   private long position;
 
-  /** Creates an empty recorder. */
+  /// Creates an empty recorder.
   public HistoryRecorder() {}
 
-  /**
-   * Records an invocation. Its outcome stays unknown until it is reported through the returned
-   * handle.
-   *
-   * @param client identifies the caller in reports
-   */
+  /// Records an invocation. Its outcome stays unknown until it is reported through the returned
+  /// handle.
+  ///
+  /// @param client identifies the caller in reports
   public synchronized Asked invoked(int client, I input) {
     operations.add(Operation.unknown(client, input, ++position));
     included.add(true);
@@ -71,7 +63,7 @@ public final class HistoryRecorder<I, O> {
     included.set(index, false);
   }
 
-  /** Returns a copy of the history so far. Operations without a reply have an unknown outcome. */
+  /// Returns a copy of the history so far. Operations without a reply have an unknown outcome.
   public synchronized List<Operation<I, O>> history() {
     List<Operation<I, O>> history = new ArrayList<>();
     for (int i = 0; i < operations.size(); i++) {

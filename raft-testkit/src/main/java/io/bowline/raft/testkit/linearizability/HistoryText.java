@@ -8,24 +8,22 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Formats and parses histories as text, with one line per invocation or return in time order:
- *
- * <pre>
- * 1 client 0 asks c1 add 5
- * 2 client 1 asks c1 get
- * 1 gets 5
- * </pre>
- *
- * <p>An invocation without a return has an unknown outcome. Blank lines and lines that start with
- * {@code #} are ignored. The order of events is preserved, but times and hints are not.
- *
- * <p>Whitespace around a line and a leading byte order mark are ignored. If a value ends in
- * whitespace, a backslash precedes its last character.
- *
- * @param <I> the request type
- * @param <O> the reply type
- */
+/// Formats and parses histories as text, with one line per invocation or return in time order:
+///
+/// ```
+/// 1 client 0 asks c1 add 5
+/// 2 client 1 asks c1 get
+/// 1 gets 5
+/// ```
+///
+/// An invocation without a return has an unknown outcome. Blank lines and lines that start with `#`
+/// are ignored. The order of events is preserved, but times and hints are not.
+///
+/// Whitespace around a line and a leading byte order mark are ignored. If a value ends in
+/// whitespace, a backslash precedes its last character.
+///
+/// @param <I> the request type
+/// @param <O> the reply type
 public final class HistoryText<I, O> {
   private static final Pattern INVOCATION =
       Pattern.compile("(\\S+)\\s+client\\s+(\\S+)\\s+asks(?:\\s|$)(.*)", Pattern.DOTALL);
@@ -35,24 +33,22 @@ public final class HistoryText<I, O> {
   private final TextForm<I> inputs;
   private final TextForm<O> outputs;
 
-  /** Creates a format from the text forms of requests and replies. */
+  /// Creates a format from the text forms of requests and replies.
   public HistoryText(TextForm<I> inputs, TextForm<O> outputs) {
     this.inputs = inputs;
     this.outputs = outputs;
   }
 
-  /** Returns the format for the built-in {@link Models}. */
+  /// Returns the format for the built-in [Models].
   public static HistoryText<Call, String> ofCalls() {
     return new HistoryText<>(TextForm.call(), TextForm.string());
   }
 
-  /**
-   * A line with its sort key. At equal times invocations precede returns, because such operations
-   * overlap.
-   */
+  /// A line with its sort key. At equal times invocations precede returns, because such operations
+  /// overlap.
   private record Line(long time, boolean isReturn, String text) {}
 
-  /** Returns the history as text. */
+  /// Returns the history as text.
   public String format(List<Operation<I, O>> history) {
     List<Line> lines = new ArrayList<>();
     int number = 0;
@@ -81,13 +77,11 @@ public final class HistoryText<I, O> {
         : escaped;
   }
 
-  /**
-   * Reads what {@link #format} wrote.
-   *
-   * @return in the order of the calls
-   * @throws IllegalArgumentException if a line is malformed, or if the text has no operations,
-   *     because an empty history would pass every check
-   */
+  /// Reads what [#format] wrote.
+  ///
+  /// @return in the order of the calls
+  /// @throws IllegalArgumentException if a line is malformed, or if the text has no operations,
+  ///   because an empty history would pass every check
   public List<Operation<I, O>> parse(String text) {
     Map<String, Integer> places = new HashMap<>();
     List<Operation<I, O>> history = new ArrayList<>();
@@ -138,7 +132,7 @@ public final class HistoryText<I, O> {
         Operation.completed(asked.client(), asked.input(), output, asked.invoked(), position));
   }
 
-  /** Decodes a value and drops its unescaped trailing whitespace. */
+  /// Decodes a value and drops its unescaped trailing whitespace.
   private static String unescape(String text) {
     StringBuilder plain = new StringBuilder();
     int end = text.stripTrailing().length();

@@ -9,43 +9,37 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Checks that a history is linearizable: its operations can be ordered so that each takes effect
- * between its invocation and its return, and each reply matches the model.
- *
- * <p>Keys are checked independently, using Wing and Gong's search with Lowe's memoization. Hints
- * speed up the search but cannot hide a violation. Not thread-safe.
- *
- * @param <S> the model's state type
- * @param <I> the request type
- * @param <O> the reply type
- */
+/// Checks that a history is linearizable: its operations can be ordered so that each takes effect
+/// between its invocation and its return, and each reply matches the model.
+///
+/// Keys are checked independently, using Wing and Gong's search with Lowe's memoization. Hints
+/// speed up the search but cannot hide a violation. Not thread-safe.
+///
+/// @param <S> the model's state type
+/// @param <I> the request type
+/// @param <O> the reply type
 public final class LinearizabilityChecker<S, I, O> {
   private final Model<S, I, O> model;
   private final Budget budget;
 
-  /** Creates a checker with the default limits on search steps and memory. */
+  /// Creates a checker with the default limits on search steps and memory.
   public LinearizabilityChecker(Model<S, I, O> model) {
     this(model, Budget.DEFAULT);
   }
 
-  /**
-   * Creates a checker with a custom search limit.
-   *
-   * @param budget applies to the search of each key, and again to minimizing a counterexample
-   */
+  /// Creates a checker with a custom search limit.
+  ///
+  /// @param budget applies to the search of each key, and again to minimizing a counterexample
   public LinearizabilityChecker(Model<S, I, O> model, Budget budget) {
     this.model = model;
     this.budget = budget;
   }
 
-  /**
-   * Checks the history.
-   *
-   * @param history the operations, in any order
-   * @return the verdict; if several keys fail, the one that appears first in the history is
-   *     reported. A violation on any key takes precedence over an exhausted budget.
-   */
+  /// Checks the history.
+  ///
+  /// @param history the operations, in any order
+  /// @return the verdict; if several keys fail, the one that appears first in the history is
+  ///   reported. A violation on any key takes precedence over an exhausted budget.
   public Verdict<I, O> check(List<Operation<I, O>> history) {
     long steps = 0;
     Map.Entry<Object, List<Operation<I, O>>> undecided = null;
@@ -71,16 +65,14 @@ public final class LinearizabilityChecker<S, I, O> {
         : new Verdict.GaveUp<>(steps, undecided.getKey(), undecided.getValue().size());
   }
 
-  /**
-   * Asserts that the history is linearizable.
-   *
-   * @param text the format in which to save the history
-   * @param file receives the history after a violation or when the budget is exhausted
-   * @return the number of model steps used
-   * @throws AssertionError after a violation or when the budget is exhausted; the message gives the
-   *     verdict and the file
-   * @throws UncheckedIOException if the file cannot be written
-   */
+  /// Asserts that the history is linearizable.
+  ///
+  /// @param text the format in which to save the history
+  /// @param file receives the history after a violation or when the budget is exhausted
+  /// @return the number of model steps used
+  /// @throws AssertionError after a violation or when the budget is exhausted; the message gives
+  ///   the verdict and the file
+  /// @throws UncheckedIOException if the file cannot be written
   public long require(List<Operation<I, O>> history, HistoryText<I, O> text, Path file) {
     Verdict<I, O> verdict = check(history);
     if (!(verdict instanceof Verdict.Linearizable)) {

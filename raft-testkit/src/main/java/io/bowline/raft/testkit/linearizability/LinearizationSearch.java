@@ -10,28 +10,24 @@ import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A backtracking search for a linearization of one key's operations (Wing and Gong, JPDC 1993;
- * Lowe, 2017). An operation may come next if it was invoked no later than the earliest return among
- * the remaining operations.
- *
- * <p>An operation with an unknown outcome may take effect at any later time, or never. Three rules
- * limit the cost of such operations without changing the result: equal requests are used in
- * invocation order, requests that leave the state unchanged are skipped, and short sequences of
- * them are tried before long ones.
- */
+/// A backtracking search for a linearization of one key's operations (Wing and Gong, JPDC 1993;
+/// Lowe, 2017). An operation may come next if it was invoked no later than the earliest return
+/// among the remaining operations.
+///
+/// An operation with an unknown outcome may take effect at any later time, or never. Three rules
+/// limit the cost of such operations without changing the result: equal requests are used in
+/// invocation order, requests that leave the state unchanged are skipped, and short sequences of
+/// them are tried before long ones.
 final class LinearizationSearch<S, I, O> {
-  /** Whether a linearization was found, none exists, or the budget ran out. */
+  /// Whether a linearization was found, none exists, or the budget ran out.
   enum Result {
     FOUND,
     NONE,
     GAVE_UP
   }
 
-  /**
-   * A linked-list node for an operation that the search has not yet placed in the order. It is
-   * unlinked when the operation is placed, and relinked on backtracking.
-   */
+  /// A linked-list node for an operation that the search has not yet placed in the order. It is
+  /// unlinked when the operation is placed, and relinked on backtracking.
   private static final class Node<I, O> {
     final @Nullable Operation<I, O> operation;
     final int index;
@@ -63,7 +59,7 @@ final class LinearizationSearch<S, I, O> {
     }
   }
 
-  /** A search step, with the state needed to undo it. */
+  /// A search step, with the state needed to undo it.
   private record Choice<S, I, O>(Node<I, O> node, S before, int spentBefore) {}
 
   private final Model<S, I, O> model;
@@ -132,11 +128,9 @@ final class LinearizationSearch<S, I, O> {
     returns.returnsBefore = last;
   }
 
-  /**
-   * Builds the list of operations in the order in which the search tries them. Those with a
-   * presumed position (hint) come first, sorted by it. Other answered operations follow, then
-   * unanswered ones, each in invocation order.
-   */
+  /// Builds the list of operations in the order in which the search tries them. Those with a
+  /// presumed position (hint) come first, sorted by it. Other answered operations follow, then
+  /// unanswered ones, each in invocation order.
   private void linkCandidates(List<Node<I, O>> nodes) {
     List<Node<I, O>> order = new ArrayList<>(nodes);
     order.add(completed, unknownSection);
@@ -183,10 +177,8 @@ final class LinearizationSearch<S, I, O> {
     }
   }
 
-  /**
-   * Searches for a linearization that has at most {@code maxInRow} consecutive operations of
-   * unknown outcome.
-   */
+  /// Searches for a linearization that has at most `maxInRow` consecutive operations of unknown
+  /// outcome.
   private Result run(int maxInRow) {
     VisitedStateCache<S> tried = new VisitedStateCache<>(completed, unknown);
     Deque<Choice<S, I, O>> path = new ArrayDeque<>();
@@ -225,10 +217,8 @@ final class LinearizationSearch<S, I, O> {
     return result;
   }
 
-  /**
-   * Returns the operation to try after {@code node}. If {@code node} was invoked too late to come
-   * next, skips the rest of its part of the list, which is sorted by invocation time.
-   */
+  /// Returns the operation to try after `node`. If `node` was invoked too late to come next, skips
+  /// the rest of its part of the list, which is sorted by invocation time.
   private Node<I, O> nextCandidate(Node<I, O> node) {
     Operation<I, O> op = node.operation;
     if (op == null || op.hint() != 0 || op.invoked() <= firstReturn()) {
@@ -241,10 +231,8 @@ final class LinearizationSearch<S, I, O> {
     return operation(returns.returnsAfter).returned();
   }
 
-  /**
-   * Returns the model's state after the operation, or null if the operation cannot come next or the
-   * search has already explored the resulting position.
-   */
+  /// Returns the model's state after the operation, or null if the operation cannot come next or
+  /// the search has already explored the resulting position.
   private @Nullable S tryApply(
       Node<I, O> node, S state, int inRow, int maxInRow, VisitedStateCache<S> tried) {
     Operation<I, O> operation = operation(node);
@@ -268,11 +256,9 @@ final class LinearizationSearch<S, I, O> {
     return null;
   }
 
-  /**
-   * Returns whether the other candidate operations could still produce their observed replies after
-   * {@code taken} is applied. If not, the search abandons this branch. Operations with a presumed
-   * position (hint) are tried in that order and need no such pruning.
-   */
+  /// Returns whether the other candidate operations could still produce their observed replies
+  /// after `taken` is applied. If not, the search abandons this branch. Operations with a presumed
+  /// position (hint) are tried in that order and need no such pruning.
   private boolean allCanStillBeAnswered(Node<I, O> taken, S after) {
     long until = firstReturn();
     for (Node<I, O> node = candidates.after; node.operation != null; node = node.after) {
@@ -301,10 +287,8 @@ final class LinearizationSearch<S, I, O> {
     return true;
   }
 
-  /**
-   * Returns how many operations of unknown outcome have been chosen in a row, including this one.
-   * Operations with a position hint are not guesses and do not count.
-   */
+  /// Returns how many operations of unknown outcome have been chosen in a row, including this one.
+  /// Operations with a position hint are not guesses and do not count.
   private static int unknownRunAfter(Operation<?, ?> op, int inRow) {
     if (op.isKnown()) {
       return 0;

@@ -2,7 +2,7 @@ package io.bowline.raft.testkit.linearizability;
 
 import org.jspecify.annotations.Nullable;
 
-/** The sequential model of a string map; see {@link Models#map}. */
+/// The sequential model of a string map; see [Models#map].
 final class MapModel implements Model<String, Call, String> {
   @Override
   public Object key(Call call) {

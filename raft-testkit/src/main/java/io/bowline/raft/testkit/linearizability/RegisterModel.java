@@ -2,9 +2,7 @@ package io.bowline.raft.testkit.linearizability;
 
 import org.jspecify.annotations.Nullable;
 
-/**
- * The sequential model of a register; see {@link Models#register} and {@link Models#compareAndSet}.
- */
+/// The sequential model of a register; see [Models#register] and [Models#compareAndSet].
 record RegisterModel(String initial) implements Model<String, Call, String> {
   @Override
   public Object key(Call call) {

@@ -3,23 +3,19 @@ package io.bowline.raft.testkit.linearizability;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Converts requests or replies to and from text for {@link HistoryText}.
- *
- * @param <T> the value type
- */
+/// Converts requests or replies to and from text for [HistoryText].
+///
+/// @param <T> the value type
 public interface TextForm<T> {
-  /** Converts the value to text. The text may contain any character, including line breaks. */
+  /// Converts the value to text. The text may contain any character, including line breaks.
   String format(T value);
 
-  /**
-   * Parses text produced by {@link #format}.
-   *
-   * @throws IllegalArgumentException if the text is malformed
-   */
+  /// Parses text produced by [#format].
+  ///
+  /// @throws IllegalArgumentException if the text is malformed
   T parse(String text);
 
-  /** Returns a form that leaves strings unchanged. */
+  /// Returns a form that leaves strings unchanged.
   static TextForm<String> string() {
     return new TextForm<>() {
       @Override
@@ -34,7 +30,7 @@ public interface TextForm<T> {
     };
   }
 
-  /** Returns a display-only form that uses {@code toString} and cannot parse. */
+  /// Returns a display-only form that uses `toString` and cannot parse.
   static <T> TextForm<T> forReaders() {
     return new TextForm<>() {
       @Override
@@ -49,7 +45,7 @@ public interface TextForm<T> {
     };
   }
 
-  /** Returns a form that writes a call's key, name and arguments, separated by spaces. */
+  /// Returns a form that writes a call's key, name and arguments, separated by spaces.
   static TextForm<Call> call() {
     return new TextForm<>() {
       @Override

@@ -6,20 +6,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Memoizes visited search states (Lowe, 2017). A search state consists of the completed operations
- * linearized so far, the model state, and the unknown-outcome operations used. Using fewer unknown
- * operations leaves more options, so a state is new only if no earlier visit used a subset of them.
- */
+/// Memoizes visited search states (Lowe, 2017). A search state consists of the completed operations
+/// linearized so far, the model state, and the unknown-outcome operations used. Using fewer unknown
+/// operations leaves more options, so a state is new only if no earlier visit used a subset of
+/// them.
 final class VisitedStateCache<S> {
   // Estimated heap cost of one cache entry: its map entry, key, lists and a small model state.
   private static final int ENTRY_BYTES = 160;
 
-  /**
-   * Identifies a search position by the model's state and a bit set of the operations ordered so
-   * far. To save memory, {@code words} omits the first {@code skipped} 64-bit words, in which every
-   * bit is set.
-   */
+  /// Identifies a search position by the model's state and a bit set of the operations ordered so
+  /// far. To save memory, `words` omits the first `skipped` 64-bit words, in which every bit is
+  /// set.
   private record CacheKey<S>(int skipped, List<Long> words, S state) {}
 
   private final Map<CacheKey<S>, List<long[]>> visited = new HashMap<>();
@@ -54,10 +51,8 @@ final class VisitedStateCache<S> {
     return (usedUnknown[index >> 6] >> index & 1) != 0;
   }
 
-  /**
-   * Records the search's current position. Returns false if the search has been here before with at
-   * least the same options left, so that continuing would be pointless.
-   */
+  /// Records the search's current position. Returns false if the search has been here before with
+  /// at least the same options left, so that continuing would be pointless.
   boolean addIfNew(S state) {
     int end = done.length;
     while (end > fullWords && done[end - 1] == 0) {

@@ -7,11 +7,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The peer addresses that a node's groups have registered with its transport. */
+/// The peer addresses that a node's groups have registered with its transport.
 final class AddressBook {
   private final Map<GroupId, Map<NodeId, List<String>>> groups = new LinkedHashMap<>();
 
-  /** Each peer's addresses across all groups, cached because every send needs them. */
+  /// Each peer's addresses across all groups, cached because every send needs them.
   private final Map<NodeId, List<String>> merged = new LinkedHashMap<>();
 
   void put(GroupId group, Map<NodeId, List<String>> addresses) {
@@ -28,7 +28,7 @@ final class AddressBook {
     return groups.getOrDefault(group, Map.of()).containsKey(peer);
   }
 
-  /** Returns all known addresses of a peer. */
+  /// Returns all known addresses of a peer.
   List<String> addressesOf(NodeId peer) {
     return merged.computeIfAbsent(peer, this::merge);
   }
@@ -40,7 +40,7 @@ final class AddressBook {
         .toList();
   }
 
-  /** Returns the first address of each peer in the group. */
+  /// Returns the first address of each peer in the group.
   Map<NodeId, String> firstAddresses(GroupId group) {
     Map<NodeId, String> first = new TreeMap<>();
     groups

@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.network;
 import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.engine.Prng;
 
-/** Corrupts an encoded message in transit. */
+/// Corrupts an encoded message in transit.
 final class BitFlipInjector {
   private BitFlipInjector() {}
 
@@ -13,11 +13,9 @@ final class BitFlipInjector {
         : 0;
   }
 
-  /**
-   * Flips one to eight bits of one byte of an encoded message. If the message carries log entries,
-   * the byte is chosen within them, to test their checksums. A real transport is assumed to detect
-   * corruption elsewhere.
-   */
+  /// Flips one to eight bits of one byte of an encoded message. If the message carries log entries,
+  /// the byte is chosen within them, to test their checksums. A real transport is assumed to detect
+  /// corruption elsewhere.
   static void flipBits(byte[] bytes, int entryBytes, Prng random) {
     // Exclude the commit index, which is encoded after the entries and is not covered by their
     // checksums.

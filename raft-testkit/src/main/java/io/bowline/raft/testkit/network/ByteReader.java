@@ -4,10 +4,7 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
-/**
- * Reads values written by {@link ByteWriter}. Reading past the end throws {@link
- * IllegalArgumentException}.
- */
+/// Reads values written by [ByteWriter]. Reading past the end throws [IllegalArgumentException].
 final class ByteReader {
   private static final VarHandle INT =
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
@@ -25,7 +22,7 @@ final class ByteReader {
     return bytes;
   }
 
-  /** Skips {@code length} bytes and returns the offset of the first. */
+  /// Skips `length` bytes and returns the offset of the first.
   int skip(int length) {
     if (length < 0 || length > bytes.length - position) {
       throw new IllegalArgumentException(

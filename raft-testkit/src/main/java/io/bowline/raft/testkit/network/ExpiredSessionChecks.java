@@ -10,12 +10,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks that a client starts no new command in a session that it knows has expired (Raft thesis,
- * section 6.3). It may still retry earlier commands there, because they may have been applied.
- */
+/// Checks that a client starts no new command in a session that it knows has expired (Raft thesis,
+/// section 6.3). It may still retry earlier commands there, because they may have been applied.
 public final class ExpiredSessionChecks {
-  /** The highest sequence number used in a session, and whether the client knows it has expired. */
+  /// The highest sequence number used in a session, and whether the client knows it has expired.
   private static final class SessionState {
     private long maxSequence;
     private boolean expired;
@@ -25,7 +23,7 @@ public final class ExpiredSessionChecks {
   private final int client;
   private final Map<Long, SessionState> sessions = new HashMap<>();
 
-  /** The session of each outstanding command, by connection and request ID. */
+  /// The session of each outstanding command, by connection and request ID.
   private final Map<Object, Map<Long, SessionState>> outstanding = new HashMap<>();
 
   public ExpiredSessionChecks(Simulation simulation, int client) {
@@ -33,7 +31,7 @@ public final class ExpiredSessionChecks {
     this.client = client;
   }
 
-  /** Checks requests that the client is about to send. */
+  /// Checks requests that the client is about to send.
   public void onRequests(Object connection, List<ClientRequest> requests) {
     for (ClientRequest request : requests) {
       if (request instanceof ClientRequest.Command command) {
@@ -51,7 +49,7 @@ public final class ExpiredSessionChecks {
     }
   }
 
-  /** Records replies that the client has received. */
+  /// Records replies that the client has received.
   public void onReplies(Object connection, List<ClientReply> replies) {
     Map<Long, SessionState> open = outstanding.getOrDefault(connection, Map.of());
     for (ClientReply reply : replies) {
@@ -64,7 +62,7 @@ public final class ExpiredSessionChecks {
     }
   }
 
-  /** Forgets the outstanding commands of a closed connection. */
+  /// Forgets the outstanding commands of a closed connection.
   public void closed(Object connection) {
     outstanding.remove(connection);
   }

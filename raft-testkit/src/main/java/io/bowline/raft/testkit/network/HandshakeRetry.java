@@ -4,7 +4,7 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.testkit.engine.Event;
 import io.bowline.raft.testkit.engine.ProcessLifetime;
 
-/** Retries a group's refused handshake, because the cause may have been temporary. */
+/// Retries a group's refused handshake, because the cause may have been temporary.
 final class HandshakeRetry extends Event {
   private final SimulatedConnection connection;
   private final GroupId group;

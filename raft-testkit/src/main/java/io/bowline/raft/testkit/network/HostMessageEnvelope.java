@@ -6,7 +6,7 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.testkit.engine.Event;
 import io.bowline.raft.testkit.engine.Marks;
 
-/** A host-to-host message in transit, as opposed to the Raft message of one group. */
+/// A host-to-host message in transit, as opposed to the Raft message of one group.
 final class HostMessageEnvelope extends OneWayPipe.Packet {
   private final SimulatedConnection connection;
   private final MessageObservers observers;

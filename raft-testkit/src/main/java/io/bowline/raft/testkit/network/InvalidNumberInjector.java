@@ -11,14 +11,10 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Replaces one numeric field of a running member's message with an invalid value. Fields are found
- * by reflection, including in nested records, so new message types need no changes here.
- */
+/// Replaces one numeric field of a running member's message with an invalid value. Fields are found
+/// by reflection, including in nested records, so new message types need no changes here.
 public final class InvalidNumberInjector {
-  /**
-   * A scheduled fault that will overwrite one numeric field in an upcoming message from a machine.
-   */
+  /// A scheduled fault that will overwrite one numeric field in an upcoming message from a machine.
   private static final class Replacement {
     private final int fieldIndex;
     private final long value;
@@ -37,20 +33,18 @@ public final class InvalidNumberInjector {
     bySlot = new Replacement[machines];
   }
 
-  /**
-   * Lets {@code skips} messages from a machine pass, then sets numeric field {@code fieldIndex} of
-   * the next one to {@code value}.
-   */
+  /// Lets `skips` messages from a machine pass, then sets numeric field `fieldIndex` of the next
+  /// one to `value`.
   public void schedule(int slot, int skips, int fieldIndex, long value) {
     bySlot[slot] = new Replacement(skips, fieldIndex, value);
   }
 
-  /** Cancels all scheduled message alterations that have not happened yet. */
+  /// Cancels all scheduled message alterations that have not happened yet.
   void clear() {
     Arrays.fill(bySlot, null);
   }
 
-  /** Returns the altered message, or null if the original should be delivered. */
+  /// Returns the altered message, or null if the original should be delivered.
   public @Nullable Message maybeAlter(ProcessLifetime sender, GroupId group, Message message) {
     Replacement pending = bySlot[sender.slot()];
     if (pending == null || sender.isDead() || !group.equals(Names.GROUP)) {
@@ -73,10 +67,8 @@ public final class InvalidNumberInjector {
     }
   }
 
-  /**
-   * Counts the numeric fields of a record and its nested records. Log entries are excluded because
-   * checksums protect them.
-   */
+  /// Counts the numeric fields of a record and its nested records. Log entries are excluded because
+  /// checksums protect them.
   public static int countNumericFields(Object value) {
     int count = 0;
     for (RecordComponent component : value.getClass().getRecordComponents()) {
@@ -98,7 +90,7 @@ public final class InvalidNumberInjector {
     return type == long.class || type == int.class;
   }
 
-  /** Returns a copy of the record with the numeric field at position {@code at} replaced. */
+  /// Returns a copy of the record with the numeric field at position `at` replaced.
   public static Object withField(Object value, int at, long invalid) {
     RecordComponent[] components = value.getClass().getRecordComponents();
     Class<?>[] types = new Class<?>[components.length];

@@ -12,28 +12,22 @@ import java.util.List;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reports the messages of the Raft group under test to the simulator's observers. Some runs host a
- * second group on the same machines. Its messages are not reported, and only the results of its
- * calls are checked.
- */
+/// Reports the messages of the Raft group under test to the simulator's observers. Some runs host a
+/// second group on the same machines. Its messages are not reported, and only the results of its
+/// calls are checked.
 public final class MessageObservers {
   private final List<SimulatedNetwork.Observer> all = new ArrayList<>();
 
   private @Nullable IntFunction<@Nullable Peer> replicas;
 
-  /**
-   * Sets the function that returns the replica currently on each machine. It is used to hide from
-   * observers any message for a replica whose data directory has since been replaced.
-   */
+  /// Sets the function that returns the replica currently on each machine. It is used to hide from
+  /// observers any message for a replica whose data directory has since been replaced.
   public void setReplicaLookup(IntFunction<@Nullable Peer> known) {
     replicas = known;
   }
 
-  /**
-   * Returns whether the machine no longer holds this replica. While a member is replaced under the
-   * same node ID, the leader sends to both the old and the new replica.
-   */
+  /// Returns whether the machine no longer holds this replica. While a member is replaced under the
+  /// same node ID, the leader sends to both the old and the new replica.
   boolean isGone(GroupId group, int slot, Peer replica) {
     return replicas != null && group.equals(Names.GROUP) && !replica.equals(replicas.apply(slot));
   }
@@ -60,10 +54,8 @@ public final class MessageObservers {
     }
   }
 
-  /**
-   * Tells the observers that a message was delivered. They get the message as it was sent, and are
-   * also told if a fault altered it on the way.
-   */
+  /// Tells the observers that a message was delivered. They get the message as it was sent, and are
+  /// also told if a fault altered it on the way.
   void received(GroupId group, ProcessLifetime sender, int to, Message original, boolean altered) {
     if (!group.equals(Names.GROUP)) {
       return;

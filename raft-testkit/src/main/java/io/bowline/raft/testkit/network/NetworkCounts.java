@@ -2,10 +2,8 @@ package io.bowline.raft.testkit.network;
 
 import io.bowline.raft.testkit.engine.Marks;
 
-/**
- * Counts simulated network traffic and faults. The simulator uses the counts in its checks and to
- * report which rare events occurred.
- */
+/// Counts simulated network traffic and faults. The simulator uses the counts in its checks and to
+/// report which rare events occurred.
 public final class NetworkCounts {
   long sent;
   long lost;

@@ -7,13 +7,11 @@ import io.bowline.raft.testkit.engine.Simulation;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One direction of a simulated connection. In ordered (TCP-like) mode, messages stay queued during
- * a partition unless the connection breaks. In unordered mode, they travel independently and may be
- * lost or duplicated.
- */
+/// One direction of a simulated connection. In ordered (TCP-like) mode, messages stay queued during
+/// a partition unless the connection breaks. In unordered mode, they travel independently and may
+/// be lost or duplicated.
 final class OneWayPipe {
-  /** An encoded message in transit. Subclasses define how it is delivered. */
+  /// An encoded message in transit. Subclasses define how it is delivered.
   abstract static class Packet {
     private final Event.Kind kind;
     private final ProcessLifetime receiver;
@@ -30,13 +28,13 @@ final class OneWayPipe {
       return bytes;
     }
 
-    /** Delivers the message to its receiver. */
+    /// Delivers the message to its receiver.
     abstract void arrive();
 
-    /** Returns the message type's name. */
+    /// Returns the message type's name.
     abstract String type();
 
-    /** Describes the message for the text trace and observers. */
+    /// Describes the message for the text trace and observers.
     abstract String describe();
   }
 
@@ -53,7 +51,7 @@ final class OneWayPipe {
     this.to = to;
   }
 
-  /** Returns whether the queue has capacity for a message. An empty queue accepts any size. */
+  /// Returns whether the queue has capacity for a message. An empty queue accepts any size.
   boolean hasCapacity(int bytes) {
     boolean fits = waitingBytes == 0 || waitingBytes + bytes <= network.settings().queueBytes();
     network.counts().full += fits ? 0 : 1;
@@ -82,7 +80,7 @@ final class OneWayPipe {
     }
   }
 
-  /** Reports a send to the run's observer and returns the ID assigned to the message. */
+  /// Reports a send to the run's observer and returns the ID assigned to the message.
   private long reportSent(Packet packet) {
     Simulation simulation = network.simulation();
     long id = network.nextMessageId();
@@ -113,17 +111,15 @@ final class OneWayPipe {
     simulation.at(lastArrival, new Arrival(packet, null, true));
   }
 
-  /** Schedules a duplicate, usually within 200 ms but sometimes up to 30 s later. */
+  /// Schedules a duplicate, usually within 200 ms but sometimes up to 30 s later.
   void duplicate(Packet packet) {
     network.counts().duplicated++;
     Prng random = network.faultRandom();
     arriveAgain(packet, (long) (random.nextDouble() * (random.nextInt(10) == 0 ? 30e9 : 0.2e9)));
   }
 
-  /**
-   * Schedules a second delivery of the message up to 60 s later, by which time the sender may have
-   * restarted.
-   */
+  /// Schedules a second delivery of the message up to 60 s later, by which time the sender may have
+  /// restarted.
   void sendStale(Packet packet) {
     network.counts().stale++;
     arriveAgain(packet, (long) (network.faultRandom().nextDouble() * 60e9));
@@ -135,13 +131,13 @@ final class OneWayPipe {
     simulation.at(arrival, new Arrival(packet, packet, false));
   }
 
-  /** Reschedules all queued messages, in order, after the path has recovered. */
+  /// Reschedules all queued messages, in order, after the path has recovered.
   void resume() {
     lastArrival = network.simulation().now();
     inOrder.forEach(this::scheduleOrderedArrival);
   }
 
-  /** Discards the queued messages because the connection broke. */
+  /// Discards the queued messages because the connection broke.
   void drop() {
     for (Packet packet : inOrder) {
       network.simulation().observer().lost(packet.id, network.simulation().now(), "broken");
@@ -149,10 +145,8 @@ final class OneWayPipe {
     inOrder.clear();
   }
 
-  /**
-   * A scheduled event that delivers one message: the oldest queued message in ordered mode, or a
-   * specific message in unordered mode.
-   */
+  /// A scheduled event that delivers one message: the oldest queued message in ordered mode, or a
+  /// specific message in unordered mode.
   final class Arrival extends Event {
     private final @Nullable Packet unordered;
     private final boolean first;

@@ -8,29 +8,25 @@ import io.bowline.raft.testkit.simulation.FaultArea;
 import java.util.List;
 import java.util.Map;
 
-/**
- * The limits at which a node or client rejects a call as overloaded. A large batch of simulation
- * runs must reach each of them at least once.
- */
+/// The limits at which a node or client rejects a call as overloaded. A large batch of simulation
+/// runs must reach each of them at least once.
 public enum OverloadLimitCoverage implements Mark {
-  /** A node reached its limit on uncommitted bytes. */
+  /// A node reached its limit on uncommitted bytes.
   LIMIT_UNCOMMITTED_BYTES(FaultArea.NETWORK, FaultArea.NODE),
-  /** A node reached its limit on pending proposals. */
+  /// A node reached its limit on pending proposals.
   LIMIT_PENDING_PROPOSALS(),
-  /** A node reached its limit on calls that are queued for processing by its Raft logic. */
+  /// A node reached its limit on calls that are queued for processing by its Raft logic.
   LIMIT_MAILBOX_ITEMS(FaultArea.NODE),
-  /** A node reached its limit on waiting reads. */
+  /// A node reached its limit on waiting reads.
   LIMIT_WAITING_READS(),
-  /** A client reached its limit on outstanding calls. */
+  /// A client reached its limit on outstanding calls.
   LIMIT_CLIENT_CALLS(),
-  /** A client reached its limit on outstanding bytes. */
+  /// A client reached its limit on outstanding bytes.
   LIMIT_CLIENT_BYTES(),
-  /** A group reached its session limit. */
+  /// A group reached its session limit.
   LIMIT_SESSIONS(FaultArea.CLIENT),
-  /**
-   * The replies kept for answering client retries reached their per-session count limit or their
-   * total size limit.
-   */
+  /// The replies kept for answering client retries reached their per-session count limit or their
+  /// total size limit.
   LIMIT_SESSION_REPLIES(FaultArea.CLIENT);
 
   private static final Map<String, Mark> LIMITS =
@@ -67,10 +63,8 @@ public enum OverloadLimitCoverage implements Mark {
     return needs;
   }
 
-  /**
-   * If a call was rejected because of overload, counts that the responsible limit was reached in
-   * this run.
-   */
+  /// If a call was rejected because of overload, counts that the responsible limit was reached in
+  /// this run.
   public static void refused(Marks marks, Refusal refusal) {
     if (refusal instanceof Refusal.Overloaded over) {
       Mark limit = LIMITS.get(over.limit());

@@ -9,10 +9,8 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Maintains a node's two outgoing connections to a peer, one for control messages and one for
- * entries, and redials when either breaks.
- */
+/// Maintains a node's two outgoing connections to a peer, one for control messages and one for
+/// entries, and redials when either breaks.
 final class PeerDialer {
   private static final long REDIAL_NANOS = SimulatedTransport.REDIAL_NANOS;
 
@@ -25,16 +23,12 @@ final class PeerDialer {
   private int attempts;
   private boolean closed;
 
-  /**
-   * The sequence number of the latest attempt to open the connection for control messages, such as
-   * heartbeats and votes.
-   */
+  /// The sequence number of the latest attempt to open the connection for control messages, such as
+  /// heartbeats and votes.
   private long lastDialNumber;
 
-  /**
-   * True if the peer reset or refused the connection for control messages, which suggests that its
-   * process exited, and this has not yet been reported to the local node.
-   */
+  /// True if the peer reset or refused the connection for control messages, which suggests that its
+  /// process exited, and this has not yet been reported to the local node.
   private boolean seemsGone;
 
   PeerDialer(SimulatedTransport transport, SimulatedNetwork network, NodeId peer) {
@@ -50,10 +44,8 @@ final class PeerDialer {
     return forEntries ? entries : control;
   }
 
-  /**
-   * Returns the index of the machine to connect to, or null if the address is unknown. After each
-   * failed attempt, the peer's next address is used.
-   */
+  /// Returns the index of the machine to connect to, or null if the address is unknown. After each
+  /// failed attempt, the peer's next address is used.
   private @Nullable Integer slotToDial() {
     List<String> addresses = peers.addressesOf(peer);
     return addresses.isEmpty() ? null : network.slotOf(addresses.get(attempts % addresses.size()));
@@ -114,10 +106,8 @@ final class PeerDialer {
     }
   }
 
-  /**
-   * Returns the transport at the current address if it is reachable and is the expected peer,
-   * otherwise null.
-   */
+  /// Returns the transport at the current address if it is reachable and is the expected peer,
+  /// otherwise null.
   private @Nullable SimulatedTransport reachable() {
     Integer targetSlot = slotToDial();
     if (targetSlot == null) {
@@ -135,10 +125,8 @@ final class PeerDialer {
     return reached ? other : null;
   }
 
-  /**
-   * Returns whether the target machine actively refuses connections. A partitioned machine does not
-   * respond at all.
-   */
+  /// Returns whether the target machine actively refuses connections. A partitioned machine does
+  /// not respond at all.
   private boolean isRefused() {
     Integer targetSlot = slotToDial();
     return targetSlot != null
@@ -147,10 +135,8 @@ final class PeerDialer {
         && (network.endpoint(targetSlot) == null || network.refuses(targetSlot));
   }
 
-  /**
-   * Tells the local node that the peer's process seems to have exited, unless an open connection
-   * from that peer suggests otherwise.
-   */
+  /// Tells the local node that the peer's process seems to have exited, unless an open connection
+  /// from that peer suggests otherwise.
   private void reportSuspectedExit() {
     if (seemsGone && !closed && !transport.isDialledBy(peer)) {
       seemsGone = false;
@@ -159,7 +145,7 @@ final class PeerDialer {
     }
   }
 
-  /** Dials again after a jittered backoff. */
+  /// Dials again after a jittered backoff.
   private void redial(boolean forEntries) {
     dialAfter(REDIAL_NANOS / 8 + network.random().nextLong(REDIAL_NANOS), forEntries);
   }
@@ -192,7 +178,7 @@ final class PeerDialer {
     }
   }
 
-  /** Closes both connections because no group needs the peer any more. */
+  /// Closes both connections because no group needs the peer any more.
   void close() {
     closed = true;
     Stream.of(control, entries)

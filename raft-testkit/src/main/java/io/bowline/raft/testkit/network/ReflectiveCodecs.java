@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Builds and caches the {@link TypeCodec} for each type by reflection. */
+/// Builds and caches the [TypeCodec] for each type by reflection.
 final class ReflectiveCodecs {
   private static final MethodHandles.Lookup LOOKUP = MethodHandles.lookup();
 
@@ -100,10 +100,8 @@ final class ReflectiveCodecs {
     return component.getType().isPrimitive() ? codec : new NullableCodec(codec);
   }
 
-  /**
-   * A codec that writes nothing and decodes to null. It is used for distributed-tracing contexts,
-   * so that a simulation sends the same bytes with and without tracing.
-   */
+  /// A codec that writes nothing and decodes to null. It is used for distributed-tracing contexts,
+  /// so that a simulation sends the same bytes with and without tracing.
   private static final class OmittedCodec implements TypeCodec {
     @Override
     public void write(ByteWriter out, @Nullable Object value) {}
@@ -219,7 +217,7 @@ final class ReflectiveCodecs {
     }
   }
 
-  /** Encodes a possibly null component. The record's constructor decides whether null is valid. */
+  /// Encodes a possibly null component. The record's constructor decides whether null is valid.
   private static final class NullableCodec implements TypeCodec {
     private final TypeCodec codec;
 
@@ -355,10 +353,8 @@ final class ReflectiveCodecs {
     }
   }
 
-  /**
-   * Copies entry frames unchanged and verifies their checksums on decoding, as a real transport
-   * does.
-   */
+  /// Copies entry frames unchanged and verifies their checksums on decoding, as a real transport
+  /// does.
   private static final class BatchCodec implements TypeCodec {
     @Override
     public void write(ByteWriter out, Object value) {

@@ -7,13 +7,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Detects a rare case that simulations must reach: in one batch of client commands, one times out
- * and another succeeds. This can happen when retries put commands with different deadlines into the
- * same batch.
- */
+/// Detects a rare case that simulations must reach: in one batch of client commands, one times out
+/// and another succeeds. This can happen when retries put commands with different deadlines into
+/// the same batch.
 public final class RetriedCommandTracker {
-  /** Records whether any command of a batch had an unknown outcome. */
+  /// Records whether any command of a batch had an unknown outcome.
   private static final class Batch {
     private boolean hasUnknownOutcome;
   }

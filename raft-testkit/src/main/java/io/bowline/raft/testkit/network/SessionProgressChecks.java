@@ -10,17 +10,13 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Detects a client and a group that wait for each other, from the messages on one connection.
- *
- * <p>A session's limits are freed only when its lowest command completes. If the client keeps
- * retrying that command and the group keeps refusing it for those limits, the session is stuck. No
- * fault excuses this, because each refusal proves that the group committed the attempt.
- */
+/// Detects a client and a group that wait for each other, from the messages on one connection.
+///
+/// A session's limits are freed only when its lowest command completes. If the client keeps
+/// retrying that command and the group keeps refusing it for those limits, the session is stuck. No
+/// fault excuses this, because each refusal proves that the group committed the attempt.
 final class SessionProgressChecks {
-  /**
-   * More than one, because a client may ignore a refusal that arrives after its attempt timeout.
-   */
+  /// More than one, because a client may ignore a refusal that arrives after its attempt timeout.
   private static final int MAX_REFUSALS = 3;
 
   private static final Set<String> SESSION_LIMITS =

@@ -13,10 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A client transport over the {@link SimulatedNetwork}. Its connections deliver in order until they
- * break.
- */
+/// A client transport over the [SimulatedNetwork]. Its connections deliver in order until they
+/// break.
 final class SimulatedClientTransport implements ClientTransport {
   private final SimulatedNetwork network;
   private final ProcessLifetime life;
@@ -43,7 +41,7 @@ final class SimulatedClientTransport implements ClientTransport {
     streams.clear();
   }
 
-  /** One connection from a client to a node. */
+  /// One connection from a client to a node.
   static final class Stream implements Connection, TransportHandler.ReplySink {
     private final SimulatedNetwork network;
     private final Simulation simulation;

@@ -17,11 +17,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/**
- * An established connection between two nodes. Requests flow from the dialer to the acceptor, and
- * replies flow back. Each group completes a handshake on it before sending any message (identity.md
- * rule 5, 12).
- */
+/// An established connection between two nodes. Requests flow from the dialer to the acceptor, and
+/// replies flow back. Each group completes a handshake on it before sending any message
+/// (identity.md rule 5, 12).
 final class SimulatedConnection {
   private final SimulatedNetwork network;
   private final SimulatedTransport dialer;
@@ -32,10 +30,8 @@ final class SimulatedConnection {
   private final Map<GroupId, SimulatedLink> dialerLinks = new LinkedHashMap<>();
   private final Map<GroupId, SimulatedLink> acceptorLinks = new LinkedHashMap<>();
 
-  /**
-   * Handshake requests that are waiting because the node that accepted this connection has not
-   * opened their group yet.
-   */
+  /// Handshake requests that are waiting because the node that accepted this connection has not
+  /// opened their group yet.
   private final Map<GroupId, HandshakeMessage> pendingHellos = new LinkedHashMap<>();
 
   private final Set<GroupId> awaitingRetry = new TreeSet<>();
@@ -71,15 +67,13 @@ final class SimulatedConnection {
     return broken;
   }
 
-  /**
-   * Returns whether the node that opened this connection saw the peer reset it, as opposed to a
-   * local close or a timeout.
-   */
+  /// Returns whether the node that opened this connection saw the peer reset it, as opposed to a
+  /// local close or a timeout.
   boolean wasReset() {
     return broken && !dialerGaveUp && !network.isBlocked(acceptor.slot(), dialer.slot());
   }
 
-  /** Closes the connection from the given end, in a separate event at the current time. */
+  /// Closes the connection from the given end, in a separate event at the current time.
   void closeBy(SimulatedTransport end) {
     dialerGaveUp |= end == dialer;
     breakAfter(0);
@@ -99,7 +93,7 @@ final class SimulatedConnection {
     return links.computeIfAbsent(group, g -> new SimulatedLink(this, g, dialled));
   }
 
-  /** Starts a group's handshake from the node that opened this connection. */
+  /// Starts a group's handshake from the node that opened this connection.
   void open(GroupId group) {
     if (broken || dialer.isClosed() || !dialer.serves(group)) {
       return;
@@ -109,10 +103,8 @@ final class SimulatedConnection {
     dialer.opened(link);
   }
 
-  /**
-   * Called when the node that accepted this connection opens a group. Delivers any handshake
-   * request that was waiting for that group.
-   */
+  /// Called when the node that accepted this connection opens a group. Delivers any handshake
+  /// request that was waiting for that group.
   void onGroupOpened(GroupId group) {
     HandshakeMessage early = pendingHellos.remove(group);
     if (early != null && !broken) {
@@ -133,7 +125,7 @@ final class SimulatedConnection {
         new HostMessageEnvelope(this, network.observers(), network.simulation().marks(), content));
   }
 
-  /** A handshake message in transit. */
+  /// A handshake message in transit.
   private final class HandshakePacket extends OneWayPipe.Packet {
     private final boolean toDialer;
 
@@ -173,7 +165,7 @@ final class SimulatedConnection {
     receiver.deliverHandshake(link, content);
   }
 
-  /** Refuses a handshake and sends the reason to the other end. The dialer retries later. */
+  /// Refuses a handshake and sends the reason to the other end. The dialer retries later.
   void refuse(SimulatedLink from, String reason) {
     network.counts().refusals++;
     sendRefusal(from, reason);
@@ -198,13 +190,13 @@ final class SimulatedConnection {
     }
   }
 
-  /** Repeats a refused handshake. */
+  /// Repeats a refused handshake.
   void retry(GroupId group) {
     awaitingRetry.remove(group);
     open(group);
   }
 
-  /** A handshake refusal in transit. */
+  /// A handshake refusal in transit.
   private final class RefusalPacket extends OneWayPipe.Packet {
     private final boolean toDialer;
     private final GroupId group;
@@ -242,10 +234,8 @@ final class SimulatedConnection {
     }
   }
 
-  /**
-   * Stops carrying a group's messages at one end of this connection and notifies the other end. The
-   * node that opened the connection retries the handshake later.
-   */
+  /// Stops carrying a group's messages at one end of this connection and notifies the other end.
+  /// The node that opened the connection retries the handshake later.
   void forget(SimulatedTransport endpoint, GroupId group) {
     SimulatedLink link = (endpoint == dialer ? dialerLinks : acceptorLinks).remove(group);
     if (link != null) {
@@ -254,10 +244,8 @@ final class SimulatedConnection {
     }
   }
 
-  /**
-   * Sends a request or reply for a group that has completed its handshake, applying per-message
-   * faults. Returns whether the message was accepted.
-   */
+  /// Sends a request or reply for a group that has completed its handshake, applying per-message
+  /// faults. Returns whether the message was accepted.
   boolean send(SimulatedLink from, Message message) {
     Incarnation own = from.localIncarnation();
     if (broken || own == null) {
@@ -300,7 +288,7 @@ final class SimulatedConnection {
     return true;
   }
 
-  /** A Raft message in transit, with the replica that sent it. */
+  /// A Raft message in transit, with the replica that sent it.
   private static final class MessagePacket extends OneWayPipe.Packet {
     private final SimulatedConnection connection;
     private final boolean outwards;
@@ -356,12 +344,10 @@ final class SimulatedConnection {
     }
   }
 
-  /**
-   * Drops a corrupt message and breaks the connection.
-   *
-   * @param hasEntries whether the corruption is in log entries, in which case decoding must fail;
-   *     the transport is assumed to detect other corruption
-   */
+  /// Drops a corrupt message and breaks the connection.
+  ///
+  /// @param hasEntries whether the corruption is in log entries, in which case decoding must fail;
+  ///   the transport is assumed to detect other corruption
   void arrivedCorrupt(boolean hasEntries, byte[] bytes) {
     network.counts().corrupted++;
     if (hasEntries) {
@@ -381,7 +367,7 @@ final class SimulatedConnection {
     return outwards ? acceptor : dialer;
   }
 
-  /** Called when a network path is blocked or reopened. */
+  /// Called when a network path is blocked or reopened.
   void pathChanged(int from, int to) {
     OneWayPipe pipe = out;
     if (from == acceptor.slot() && to == dialer.slot()) {

@@ -10,10 +10,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One Raft group's endpoint on a simulated connection. Groups share the connection, but each
- * performs its own handshake.
- */
+/// One Raft group's endpoint on a simulated connection. Groups share the connection, but each
+/// performs its own handshake.
 final class SimulatedLink implements GroupLink {
   private final SimulatedConnection connection;
   private final GroupId group;
@@ -23,7 +21,7 @@ final class SimulatedLink implements GroupLink {
   private final List<Peer> everAdmitted = new ArrayList<>(1);
   private boolean opened;
 
-  /** The opening of the local group that has last admitted a peer. */
+  /// The opening of the local group that has last admitted a peer.
   private long opening;
 
   SimulatedLink(SimulatedConnection connection, GroupId group, boolean dialled) {
@@ -97,20 +95,16 @@ final class SimulatedLink implements GroupLink {
     connection.refuse(this, reason);
   }
 
-  /**
-   * Returns whether a handshake with this replica ever succeeded, in which case its delayed
-   * messages can still be delivered. A real transport never attributes a message to a replica that
-   * it has not admitted, such as one of an earlier group with the same name. A broken connection
-   * still delivers copies, but is not told when a group closes.
-   */
+  /// Returns whether a handshake with this replica ever succeeded, in which case its delayed
+  /// messages can still be delivered. A real transport never attributes a message to a replica that
+  /// it has not admitted, such as one of an earlier group with the same name. A broken connection
+  /// still delivers copies, but is not told when a group closes.
   boolean hasAdmitted(Peer peer) {
     return everAdmitted.contains(peer) && opening == localTransport().openingOf(group);
   }
 
-  /**
-   * Returns the local data directory ID (incarnation) announced in the handshake, or null before
-   * then.
-   */
+  /// Returns the local data directory ID (incarnation) announced in the handshake, or null before
+  /// then.
   @Nullable Incarnation localIncarnation() {
     return localIncarnation;
   }
@@ -119,7 +113,7 @@ final class SimulatedLink implements GroupLink {
     opened = true;
   }
 
-  /** Invalidates the completed handshake, so that no more messages are sent on this link. */
+  /// Invalidates the completed handshake, so that no more messages are sent on this link.
   void revokeAdmission() {
     Peer peer = admitted;
     admitted = null;
@@ -128,7 +122,7 @@ final class SimulatedLink implements GroupLink {
     }
   }
 
-  /** Closes the link and notifies the host once. */
+  /// Closes the link and notifies the host once.
   void closed() {
     revokeAdmission();
     if (opened) {

@@ -21,72 +21,66 @@ import java.util.Map;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The network between simulated machines, which are identified by slot: nodes first, then clients.
- * Every message is encoded and decoded ({@link RecordCodec}), and entry checksums are verified on
- * arrival. Used only on the simulation thread.
- *
- * <h2>Delivery</h2>
- *
- * <p>Each message takes a minimum delay plus an exponentially distributed one. {@link
- * NetworkSettings} selects one of two modes:
- *
- * <ul>
- *   <li>Ordered, like TCP. A message that meets a partition waits until the partition ends or the
- *       connection breaks.
- *   <li>Unordered. Raft messages travel independently and may be reordered, lost, duplicated up to
- *       30 s later or replayed up to 60 s later. A partition drops them. Handshakes, host messages
- *       and client traffic stay ordered.
- * </ul>
- *
- * <h2>Fault model</h2>
- *
- * <ul>
- *   <li>Each direction of a path can be partitioned, slowed, held for later delivery, or made
- *       half-open, which drops messages silently until a reset.
- *   <li>A path can limit the bandwidth of each connection, or lose only large Raft messages.
- *   <li>A machine can refuse new connections.
- *   <li>A send fails, visibly to the sender, when the queue is full or at random ({@link
- *       NetworkFaultRates}).
- *   <li>One to eight bits of a Raft message can flip. The receiver drops the message and breaks the
- *       connection. Corrupt entries must be caught by their own checksums.
- *   <li>A numeric field can be replaced by an invalid value ({@link InvalidNumberInjector}).
- *   <li>A connection breaks at random, within 8 s of a lasting partition, or after either end
- *       crashes: usually within 20 ms, but sometimes up to 5 s later. The dialer reconnects after a
- *       jittered backoff, and both ends repeat the handshake.
- * </ul>
- */
+/// The network between simulated machines, which are identified by slot: nodes first, then clients.
+/// Every message is encoded and decoded ([RecordCodec]), and entry checksums are verified on
+/// arrival. Used only on the simulation thread.
+///
+/// # Delivery
+///
+/// Each message takes a minimum delay plus an exponentially distributed one. [NetworkSettings]
+/// selects one of two modes:
+///
+/// - Ordered, like TCP. A message that meets a partition waits until the partition ends or the
+///   connection breaks.
+/// - Unordered. Raft messages travel independently and may be reordered, lost, duplicated up to 30
+///   s later or replayed up to 60 s later. A partition drops them. Handshakes, host messages and
+///   client traffic stay ordered.
+///
+/// # Fault model
+///
+/// - Each direction of a path can be partitioned, slowed, held for later delivery, or made
+///   half-open, which drops messages silently until a reset.
+/// - A path can limit the bandwidth of each connection, or lose only large Raft messages.
+/// - A machine can refuse new connections.
+/// - A send fails, visibly to the sender, when the queue is full or at random
+///   ([NetworkFaultRates]).
+/// - One to eight bits of a Raft message can flip. The receiver drops the message and breaks the
+///   connection. Corrupt entries must be caught by their own checksums.
+/// - A numeric field can be replaced by an invalid value ([InvalidNumberInjector]).
+/// - A connection breaks at random, within 8 s of a lasting partition, or after either end crashes:
+///   usually within 20 ms, but sometimes up to 5 s later. The dialer reconnects after a jittered
+///   backoff, and both ends repeat the handshake.
 public final class SimulatedNetwork {
-  /** A Raft message and its group, as encoded between nodes. */
+  /// A Raft message and its group, as encoded between nodes.
   record Envelope(GroupId group, Message message) {}
 
-  /** A batch of client requests. */
+  /// A batch of client requests.
   record RequestBatch(List<ClientRequest> batch) {}
 
-  /** A batch of replies to a client. */
+  /// A batch of replies to a client.
   record ReplyBatch(List<ClientReply> batch) {}
 
-  /** Observes the messages of the Raft group under test as running nodes send and receive them. */
+  /// Observes the messages of the Raft group under test as running nodes send and receive them.
   public interface Observer {
     void sent(int from, int to, Message message);
 
-    /** Called when the transport rejects the message just reported as sent. */
+    /// Called when the transport rejects the message just reported as sent.
     default void refused(int from, int to, Message message) {}
 
-    /** Called when a message is delivered to the receiving node. */
+    /// Called when a message is delivered to the receiving node.
     default void received(int from, int to, boolean senderDead, Message message) {}
 
-    /** Called when a fault altered the message just reported as received. */
+    /// Called when a fault altered the message just reported as received.
     default void altered(int from, int to) {}
 
-    /** Called when a host gets a reply to the probe that replaces quiescent groups' heartbeats. */
+    /// Called when a host gets a reply to the probe that replaces quiescent groups' heartbeats.
     default void probeAnswered(int from, int to) {}
 
-    /** Called when a node tells a client that its request was rejected because of overload. */
+    /// Called when a node tells a client that its request was rejected because of overload.
     default void overloaded(int client, Refusal.Overloaded over) {}
   }
 
-  /** Observes the Raft messages of every group as the network accepts them. */
+  /// Observes the Raft messages of every group as the network accepts them.
   public interface SendListener {
     void sent(GroupId group, int to, Message message);
   }
@@ -124,7 +118,7 @@ public final class SimulatedNetwork {
   final RecordCodec<RequestBatch> requests = RecordCodec.of(RequestBatch.class);
   final RecordCodec<ReplyBatch> replies = RecordCodec.of(ReplyBatch.class);
 
-  /** Creates a network for the given number of machines. */
+  /// Creates a network for the given number of machines.
   public SimulatedNetwork(Simulation simulation, NetworkSettings settings, int machines) {
     this.simulation = simulation;
     this.settings = settings;
@@ -144,12 +138,12 @@ public final class SimulatedNetwork {
     this.endpoints = new SimulatedTransport[machines];
   }
 
-  /** Assigns an address to a machine. */
+  /// Assigns an address to a machine.
   public void listen(String address, int slot) {
     slots.put(address, slot);
   }
 
-  /** Drops the duplicates that faults have scheduled, which could arrive for another minute. */
+  /// Drops the duplicates that faults have scheduled, which could arrive for another minute.
   public void dropCopies() {
     dropsCopies = true;
   }
@@ -162,7 +156,7 @@ public final class SimulatedNetwork {
     observers.remove(observer);
   }
 
-  /** Replaces the listener for the messages of all groups. */
+  /// Replaces the listener for the messages of all groups.
   public void onSend(SendListener listener) {
     sendListener = listener;
   }
@@ -171,12 +165,12 @@ public final class SimulatedNetwork {
     return sendListener;
   }
 
-  /** Creates the transport for one node process. */
+  /// Creates the transport for one node process.
   public Transport transport(ProcessLifetime life, String address) {
     return new SimulatedTransport(this, life, address);
   }
 
-  /** Creates the transport for one client process. */
+  /// Creates the transport for one client process.
   public ClientTransport clientTransport(ProcessLifetime life) {
     return new SimulatedClientTransport(this, life);
   }
@@ -193,10 +187,8 @@ public final class SimulatedNetwork {
     return rates;
   }
 
-  /**
-   * Returns the random generator that decides per-message faults. Message delays use a different
-   * one, so that enabling a fault does not change them.
-   */
+  /// Returns the random generator that decides per-message faults. Message delays use a different
+  /// one, so that enabling a fault does not change them.
   Prng faultRandom() {
     return faultRandom;
   }
@@ -205,10 +197,8 @@ public final class SimulatedNetwork {
     return counts;
   }
 
-  /**
-   * Returns a new message ID, with which an observer of the run can match a send to its delivery or
-   * loss.
-   */
+  /// Returns a new message ID, with which an observer of the run can match a send to its delivery
+  /// or loss.
   long nextMessageId() {
     return ++messages;
   }
@@ -221,10 +211,8 @@ public final class SimulatedNetwork {
     return random;
   }
 
-  /**
-   * Returns, for each peer in the Raft group under test, the first address that the given machine
-   * uses to connect to it.
-   */
+  /// Returns, for each peer in the Raft group under test, the first address that the given machine
+  /// uses to connect to it.
   public Map<NodeId, String> dialledBy(int slot) {
     SimulatedTransport endpoint = endpoint(slot);
     return endpoint == null ? Map.of() : endpoint.addressBook().firstAddresses(Names.GROUP);
@@ -232,10 +220,8 @@ public final class SimulatedNetwork {
 
   // Methods that inject and remove faults.
 
-  /**
-   * Adds or removes a block on traffic from one machine to another. Blocks are counted, so traffic
-   * resumes only when every overlapping fault has removed its own.
-   */
+  /// Adds or removes a block on traffic from one machine to another. Blocks are counted, so traffic
+  /// resumes only when every overlapping fault has removed its own.
   public void block(int from, int to, boolean add) {
     if (healed && add) {
       return;
@@ -262,32 +248,25 @@ public final class SimulatedNetwork {
     }
   }
 
-  /**
-   * Blocks traffic from one machine to another for the rest of the run. Call this after {@link
-   * #heal}.
-   */
+  /// Blocks traffic from one machine to another for the rest of the run. Call this after [#heal].
   public void blockPermanently(int from, int to) {
     countBlock(from, to, true);
     blocked[from][to] = Integer.MAX_VALUE / 2;
   }
 
-  /** Multiplies the one-way delay of a path. A factor of 0 or 1 restores the normal delay. */
+  /// Multiplies the one-way delay of a path. A factor of 0 or 1 restores the normal delay.
   public void slow(int from, int to, int factor) {
     slowness[from][to] = factor;
   }
 
-  /**
-   * Adds a constant one-way delay to a path, as between regions. It is a property of the route, not
-   * a fault, so healing keeps it.
-   */
+  /// Adds a constant one-way delay to a path, as between regions. It is a property of the route,
+  /// not a fault, so healing keeps it.
   public void setLatency(int from, int to, long nanos) {
     latencyNanos[from][to] = nanos;
   }
 
-  /**
-   * Limits each connection on a path to the given rate; 0 removes the limit. Connections do not
-   * share the limit, so heartbeats overtake queued entries, as on a link with fair queueing.
-   */
+  /// Limits each connection on a path to the given rate; 0 removes the limit. Connections do not
+  /// share the limit, so heartbeats overtake queued entries, as on a link with fair queueing.
   public void limitBandwidth(int from, int to, long bytesPerSecond) {
     bandwidth[from][to] = healed ? 0 : bytesPerSecond;
     if (bytesPerSecond == 0) {
@@ -303,7 +282,7 @@ public final class SimulatedNetwork {
     return isBandwidthLimited(from, to) ? bytes * 1_000_000_000L / bandwidth[from][to] : 0;
   }
 
-  /** Silently drops the Raft messages on a path that exceed the given size; 0 ends the fault. */
+  /// Silently drops the Raft messages on a path that exceed the given size; 0 ends the fault.
   public void dropLargerThan(int from, int to, int bytes) {
     maxMessageBytes[from][to] = healed ? 0 : bytes;
   }
@@ -312,10 +291,8 @@ public final class SimulatedNetwork {
     return maxMessageBytes[from][to] > 0 && bytes > maxMessageBytes[from][to];
   }
 
-  /**
-   * Starts or stops silently dropping messages from one machine to another while their connections
-   * appear healthy. Stopping resets those connections.
-   */
+  /// Starts or stops silently dropping messages from one machine to another while their connections
+  /// appear healthy. Stopping resets those connections.
   public void halfOpen(int from, int to, boolean add) {
     if (healed && add) {
       return;
@@ -330,7 +307,7 @@ public final class SimulatedNetwork {
     return silent[from][to] > 0;
   }
 
-  /** Breaks all connections between two nodes. Both then reconnect. */
+  /// Breaks all connections between two nodes. Both then reconnect.
   public void breakBetween(int from, int to) {
     for (SimulatedConnection connection : List.copyOf(connections)) {
       if (connection.isBetween(from, to)) {
@@ -339,7 +316,7 @@ public final class SimulatedNetwork {
     }
   }
 
-  /** Adds or removes a fault that makes a machine refuse new connections. */
+  /// Adds or removes a fault that makes a machine refuse new connections.
   public void refuse(int slot, boolean add) {
     refusing[slot] = Math.max(0, refusing[slot] + (add ? 1 : -1));
   }
@@ -348,10 +325,8 @@ public final class SimulatedNetwork {
     return refusing[slot] > 0;
   }
 
-  /**
-   * Adds or removes a fault that holds all messages from a machine. They are delivered when it
-   * ends.
-   */
+  /// Adds or removes a fault that holds all messages from a machine. They are delivered when it
+  /// ends.
   public void hold(int slot, boolean add) {
     if (healed && add) {
       return;
@@ -360,9 +335,7 @@ public final class SimulatedNetwork {
     releaseParked();
   }
 
-  /**
-   * Starts holding back the messages from one machine to another, or releases them for delivery.
-   */
+  /// Starts holding back the messages from one machine to another, or releases them for delivery.
   public void delay(int from, int to, boolean held) {
     delaying[from][to] = held && !healed;
     releaseParked();
@@ -381,10 +354,8 @@ public final class SimulatedNetwork {
     }
   }
 
-  /**
-   * Sets a message aside for later delivery if a fault is holding back traffic from its sender to
-   * its receiver. Returns whether it did.
-   */
+  /// Sets a message aside for later delivery if a fault is holding back traffic from its sender to
+  /// its receiver. Returns whether it did.
   boolean parkIfHeld(OneWayPipe.Arrival arrival) {
     if (!isHeld(arrival)) {
       return false;
@@ -394,17 +365,17 @@ public final class SimulatedNetwork {
     return true;
   }
 
-  /** Returns the fault injector that overwrites numeric fields of messages with invalid values. */
+  /// Returns the fault injector that overwrites numeric fields of messages with invalid values.
   public InvalidNumberInjector invalidNumbers() {
     return invalidNumbers;
   }
 
-  /** Passes each host message, with its receiver's slot, through a function before delivery. */
+  /// Passes each host message, with its receiver's slot, through a function before delivery.
   public void alterHostMessages(BiFunction<Integer, Payload, Payload> filter) {
     hostMessageFilter = filter;
   }
 
-  /** Clears all network faults. */
+  /// Clears all network faults.
   public void heal() {
     healed = true;
     hostMessageFilter = (_, message) -> message;
@@ -434,7 +405,7 @@ public final class SimulatedNetwork {
     }
   }
 
-  /** Allows faults again after a fault-free phase and restores the given settings. */
+  /// Allows faults again after a fault-free phase and restores the given settings.
   public void resumeFaults(NetworkSettings before) {
     healed = false;
     settings = before;
@@ -444,7 +415,7 @@ public final class SimulatedNetwork {
     return blocked[from][to] > 0;
   }
 
-  /** Returns whether a path is free of faults. */
+  /// Returns whether a path is free of faults.
   public boolean isHealthy(int from, int to) {
     boolean isHeld = holding[from] > 0 || delaying[from][to];
     boolean isOpen = !isBlocked(from, to) && !isHalfOpen(from, to) && !refuses(to);
@@ -452,7 +423,7 @@ public final class SimulatedNetwork {
     return isOpen && !isHeld && !isLimited && slowness[from][to] <= 1;
   }
 
-  /** Decides at random whether a send fails. */
+  /// Decides at random whether a send fails.
   boolean failsToSend(SimulatedTransport sender, SimulatedTransport receiver) {
     double probability = rates.failures[sender.slot()][receiver.slot()];
     boolean failed = probability > 0 && faultRandom.chance(probability);
@@ -460,7 +431,7 @@ public final class SimulatedNetwork {
     return failed;
   }
 
-  /** Draws the delay of one message on a path, in nanoseconds. */
+  /// Draws the delay of one message on a path, in nanoseconds.
   long delay(int from, int to) {
     long delay = settings.minDelayNanos() + random.exponential(settings.meanDelayNanos());
     return latencyNanos[from][to] + delay * Math.max(1, slowness[from][to]);
@@ -481,7 +452,7 @@ public final class SimulatedNetwork {
     return slots.get(address);
   }
 
-  /** Returns the message observers. */
+  /// Returns the message observers.
   public MessageObservers observers() {
     return observers;
   }
@@ -504,9 +475,7 @@ public final class SimulatedNetwork {
     streams.remove(stream);
   }
 
-  /**
-   * Resets the connections of a dead process, usually within 20 ms but sometimes up to 5 s later.
-   */
+  /// Resets the connections of a dead process, usually within 20 ms but sometimes up to 5 s later.
   public void crashed(ProcessLifetime life) {
     for (SimulatedConnection connection : List.copyOf(connections)) {
       if (connection.belongsTo(life)) {
@@ -522,9 +491,7 @@ public final class SimulatedNetwork {
     }
   }
 
-  /**
-   * Immediately resets the remaining connections to dead processes, as a restarted machine would.
-   */
+  /// Immediately resets the remaining connections to dead processes, as a restarted machine would.
   public void resetDeadConnections() {
     for (SimulatedConnection connection : List.copyOf(connections)) {
       if (connection.dialer().life().isDead() || connection.acceptor().life().isDead()) {
@@ -538,7 +505,7 @@ public final class SimulatedNetwork {
     }
   }
 
-  /** Draws a duration of up to {@code max} seconds and returns it in nanoseconds. */
+  /// Draws a duration of up to `max` seconds and returns it in nanoseconds.
   long randomDelayUpToSeconds(double max) {
     return (long) (random.nextDouble() * max * 1e9);
   }

@@ -21,18 +21,18 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The transport of one node process over the {@link SimulatedNetwork}. */
+/// The transport of one node process over the [SimulatedNetwork].
 final class SimulatedTransport implements Transport {
   static final long REDIAL_NANOS = 200_000_000;
 
-  /** The key for looking up the connection on which to send a message. */
+  /// The key for looking up the connection on which to send a message.
   private record Route(GroupId group, Peer peer, boolean dialled, boolean forEntries) {}
 
   private final SimulatedNetwork network;
   private final ProcessLifetime life;
   private final String address;
 
-  /** The open groups. Each value numbers the call that opened the group, from 1. */
+  /// The open groups. Each value numbers the call that opened the group, from 1.
   private final Map<GroupId, Long> groups = new LinkedHashMap<>();
 
   private final AddressBook peers = new AddressBook();
@@ -59,7 +59,7 @@ final class SimulatedTransport implements Transport {
     return life.slot();
   }
 
-  /** Returns whether the transport is closed or its process has died. */
+  /// Returns whether the transport is closed or its process has died.
   boolean isClosed() {
     return closed || life.isDead();
   }
@@ -95,7 +95,7 @@ final class SimulatedTransport implements Transport {
     return !isClosed() && groups.containsKey(group);
   }
 
-  /** Returns a number that changes when the group is closed or opened again. */
+  /// Returns a number that changes when the group is closed or opened again.
   long openingOf(GroupId group) {
     return groups.getOrDefault(group, 0L);
   }
@@ -172,11 +172,9 @@ final class SimulatedTransport implements Transport {
     return taken;
   }
 
-  /**
-   * Returns the index of the machine that holds a replica, or null if the replica no longer exists.
-   * Falls back to the node's default address, because a reply may go to a peer whose address was
-   * never configured.
-   */
+  /// Returns the index of the machine that holds a replica, or null if the replica no longer
+  /// exists. Falls back to the node's default address, because a reply may go to a peer whose
+  /// address was never configured.
   private @Nullable Integer slotOf(GroupId group, Peer replica) {
     List<String> addresses = peers.addressesOf(replica.id());
     Integer slot =
@@ -184,7 +182,7 @@ final class SimulatedTransport implements Transport {
     return slot == null || network.observers().isGone(group, slot, replica) ? null : slot;
   }
 
-  /** Narrower than {@link Message#isBulk}: simulated snapshots use the control connection. */
+  /// Narrower than [Message#isBulk]: simulated snapshots use the control connection.
   private static boolean usesEntryConnection(Message message) {
     return message instanceof Message.AppendEntries || message instanceof Message.AppendReply;
   }
@@ -233,11 +231,9 @@ final class SimulatedTransport implements Transport {
 
   // Callbacks from connections.
 
-  /**
-   * Called when a peer's handshake is accepted. Sends the group's messages to that peer over this
-   * link from now on. Any older connection for the same purpose is closed, so that the node that
-   * opened it reconnects.
-   */
+  /// Called when a peer's handshake is accepted. Sends the group's messages to that peer over this
+  /// link from now on. Any older connection for the same purpose is closed, so that the node that
+  /// opened it reconnects.
   void admitted(SimulatedLink link, Peer peer) {
     Route route = new Route(link.group(), peer, link.isDialled(), link.isForEntries());
     SimulatedLink older = routes.put(route, link);
@@ -297,7 +293,7 @@ final class SimulatedTransport implements Transport {
     }
   }
 
-  /** Schedules a retry of a refused handshake, because the cause may be temporary. */
+  /// Schedules a retry of a refused handshake, because the cause may be temporary.
   void openLater(SimulatedConnection connection, GroupId group) {
     long later = REDIAL_NANOS + network.random().nextLong(4 * REDIAL_NANOS);
     Simulation simulation = network.simulation();
@@ -308,17 +304,17 @@ final class SimulatedTransport implements Transport {
     accepted.add(connection);
   }
 
-  /** Returns the next connection attempt number, starting at 1. */
+  /// Returns the next connection attempt number, starting at 1.
   long nextDial() {
     return ++dials;
   }
 
-  /** Returns whether a connection dialled by the peer is open. */
+  /// Returns whether a connection dialled by the peer is open.
   boolean isDialledBy(NodeId peer) {
     return accepted.stream().anyMatch(open -> open.dialer().local().node().equals(peer));
   }
 
-  /** Notifies each group that uses the peer that its process seems to have exited. */
+  /// Notifies each group that uses the peer that its process seems to have exited.
   void reportPeerExit(NodeId peer, long connection) {
     for (GroupId group : groups()) {
       if (peers.hasPeer(group, peer)) {

@@ -1,9 +1,7 @@
-/**
- * The simulated network: connections, node and client transports, and message loss, delay and
- * corruption. {@code SimulatedNetwork} describes the fault model.
- *
- * <p>Internal to the testkit; may change in any release.
- */
+/// The simulated network: connections, node and client transports, and message loss, delay and
+/// corruption. `SimulatedNetwork` describes the fault model.
+///
+/// Internal to the testkit; may change in any release.
 @NullMarked
 package io.bowline.raft.testkit.network;
 

@@ -1,10 +1,10 @@
 package io.bowline.raft.testkit.picture;
 
-/** Builds the text of a JSON array one element at a time. */
+/// Builds the text of a JSON array one element at a time.
 final class JsonArrayBuilder {
   private final StringBuilder text = new StringBuilder("[");
 
-  /** Appends a value whose string form is already valid JSON. */
+  /// Appends a value whose string form is already valid JSON.
   void add(Object json) {
     if (text.length() > 1) {
       text.append(',');
@@ -12,7 +12,7 @@ final class JsonArrayBuilder {
     text.append(json);
   }
 
-  /** Appends the values as a nested array. */
+  /// Appends the values as a nested array.
   void addRow(Object... values) {
     JsonArrayBuilder row = new JsonArrayBuilder();
     for (Object value : values) {
@@ -21,7 +21,7 @@ final class JsonArrayBuilder {
     add(row);
   }
 
-  /** Returns a JSON string literal that is safe to embed in an HTML script element. */
+  /// Returns a JSON string literal that is safe to embed in an HTML script element.
   static String quote(String value) {
     StringBuilder quoted = new StringBuilder("\"");
     for (int i = 0; i < value.length(); i++) {
@@ -37,7 +37,7 @@ final class JsonArrayBuilder {
     return quoted.append('"').toString();
   }
 
-  /** Converts nanoseconds to a JSON number in microseconds. */
+  /// Converts nanoseconds to a JSON number in microseconds.
   static String micros(long nanos) {
     long remainder = nanos % 1_000;
     return remainder == 0 ? Long.toString(nanos / 1_000) : Double.toString(nanos / 1e3);

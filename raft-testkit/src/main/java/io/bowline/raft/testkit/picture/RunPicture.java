@@ -17,16 +17,14 @@ import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Records a simulation as a space-time diagram, with a lane for each machine and an arrow for each
- * message. Pass it to a run as the observer, then call {@link #html} or {@link #write}. Recording
- * does not affect the run.
- *
- * <p>To bound the file size, only the most recent messages, fsyncs and log positions are kept.
- * Append {@code #light} to the page's URL for the light theme. Not thread-safe.
- */
+/// Records a simulation as a space-time diagram, with a lane for each machine and an arrow for each
+/// message. Pass it to a run as the observer, then call [#html] or [#write]. Recording does not
+/// affect the run.
+///
+/// To bound the file size, only the most recent messages, fsyncs and log positions are kept. Append
+/// `#light` to the page's URL for the light theme. Not thread-safe.
 public final class RunPicture implements RunObserver {
-  /** The default limit on the number of messages kept. */
+  /// The default limit on the number of messages kept.
   public static final int DEFAULT_MESSAGES = 60_000;
 
   private static final int MAX_LOG_LINES = 2_000;
@@ -48,7 +46,7 @@ public final class RunPicture implements RunObserver {
   private long end;
   private @Nullable SimulationFailure failure;
 
-  /** A message drawn in the diagram. {@code end} is -1 while the message is in flight. */
+  /// A message drawn in the diagram. `end` is -1 while the message is in flight.
   private static final class Arrow {
     final long sent;
     final int from;
@@ -68,7 +66,7 @@ public final class RunPicture implements RunObserver {
     }
   }
 
-  /** The timestamped state changes of one node. */
+  /// The timestamped state changes of one node.
   private static final class Lane {
     final TimelineRows roles = new TimelineRows();
     final TimelineRows logs = new TimelineRows();
@@ -78,17 +76,15 @@ public final class RunPicture implements RunObserver {
     final TimelineRows lifecycleEvents = new TimelineRows();
   }
 
-  /**
-   * Creates a recorder that keeps the last {@link #DEFAULT_MESSAGES} messages.
-   *
-   * @param nodes the number of nodes in the run
-   * @param clients the number of clients in the run
-   */
+  /// Creates a recorder that keeps the last [#DEFAULT_MESSAGES] messages.
+  ///
+  /// @param nodes the number of nodes in the run
+  /// @param clients the number of clients in the run
   public RunPicture(int nodes, int clients) {
     this(nodes, clients, DEFAULT_MESSAGES);
   }
 
-  /** Creates a recorder with a custom limit on the number of messages kept. */
+  /// Creates a recorder with a custom limit on the number of messages kept.
   public RunPicture(int nodes, int clients, int maxMessages) {
 
     this.clients = clients;
@@ -221,10 +217,8 @@ public final class RunPicture implements RunObserver {
     failure = violation;
   }
 
-  /**
-   * Returns the node's timeline in the diagram. Returns null if the machine is a client, for which
-   * only calls are recorded.
-   */
+  /// Returns the node's timeline in the diagram. Returns null if the machine is a client, for which
+  /// only calls are recorded.
   private @Nullable Lane lane(long atNanos, int slot) {
     extendTimeline(atNanos);
     return slot >= 0 && slot < nodes ? lanes.get(slot) : null;
@@ -236,11 +230,9 @@ public final class RunPicture implements RunObserver {
 
   // ---- Rendering
 
-  /**
-   * Returns the diagram as a self-contained HTML page.
-   *
-   * @param title the page heading, as plain text
-   */
+  /// Returns the diagram as a self-contained HTML page.
+  ///
+  /// @param title the page heading, as plain text
   public String html(String title) {
     StringBuilder script = new StringBuilder();
     for (String part : SCRIPTS) {
@@ -255,7 +247,7 @@ public final class RunPicture implements RunObserver {
         .replace("{{data}}", data());
   }
 
-  /** Writes the HTML page to {@code file}, creating missing parent directories. */
+  /// Writes the HTML page to `file`, creating missing parent directories.
   public void write(Path file, String title) throws IOException {
     Path parent = file.toAbsolutePath().getParent();
     if (parent != null) {
@@ -335,10 +327,8 @@ public final class RunPicture implements RunObserver {
         + (",\"lives\":" + lifecycleEvents);
   }
 
-  /**
-   * Returns the failure as JSON. Its time is the end of the run, because a run stops at its first
-   * failure.
-   */
+  /// Returns the failure as JSON. Its time is the end of the run, because a run stops at its first
+  /// failure.
   private String failureText() {
     SimulationFailure violation = failure;
     return violation == null

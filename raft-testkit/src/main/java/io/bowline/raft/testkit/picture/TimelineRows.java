@@ -2,10 +2,8 @@ package io.bowline.raft.testkit.picture;
 
 import java.util.ArrayDeque;
 
-/**
- * A bounded series of timestamped JSON rows for one node. When it is full, the oldest row is
- * dropped.
- */
+/// A bounded series of timestamped JSON rows for one node. When it is full, the oldest row is
+/// dropped.
 final class TimelineRows {
   private static final int MAX_ROWS = 50_000;
 

@@ -11,10 +11,8 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Combines a state machine and its wrappers into one object with the interfaces of them all. A node
- * discovers optional features with {@code instanceof}, so a plain wrapper would hide them.
- */
+/// Combines a state machine and its wrappers into one object with the interfaces of them all. A
+/// node discovers optional features with `instanceof`, so a plain wrapper would hide them.
 public final class StateMachineProxy implements InvocationHandler {
   private static final Set<String> API_PACKAGES =
       Set.of("io.bowline.raft", "io.bowline.raft.runtime.call", "io.bowline.raft.testkit.service");
@@ -25,13 +23,11 @@ public final class StateMachineProxy implements InvocationHandler {
     this.layers = layers;
   }
 
-  /**
-   * Returns an object with every Bowline interface of the layers. Each call goes to the first layer
-   * that has the method's interface.
-   *
-   * @param outer the outermost wrapper. {@code T} must be an interface
-   * @param inner further wrappers, and then the wrapped state machine
-   */
+  /// Returns an object with every Bowline interface of the layers. Each call goes to the first
+  /// layer that has the method's interface.
+  ///
+  /// @param outer the outermost wrapper. `T` must be an interface
+  /// @param inner further wrappers, and then the wrapped state machine
   // The cast is safe because the proxy has the interfaces of the outer wrapper.
   @SuppressWarnings("unchecked")
   public static <T extends StateMachine<?, ?>> T of(T outer, Object... inner) {

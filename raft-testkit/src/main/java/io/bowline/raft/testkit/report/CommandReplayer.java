@@ -29,10 +29,8 @@ import java.util.Map;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Applies a list of commands to a new state machine, outside the simulator, and finds the first
- * failure. It checks either the model and the invariant, or that two machines agree.
- */
+/// Applies a list of commands to a new state machine, outside the simulator, and finds the first
+/// failure. It checks either the model and the invariant, or that two machines agree.
 final class CommandReplayer<C, R> {
   private final Served<C, R> service;
   private final boolean comparesMachines;
@@ -42,12 +40,12 @@ final class CommandReplayer<C, R> {
     this.comparesMachines = comparesMachines;
   }
 
-  /** Applies each command in a batch of its own, as a unit test does. Returns null if all pass. */
+  /// Applies each command in a batch of its own, as a unit test does. Returns null if all pass.
   @Nullable Finding replay(CommandList list) {
     return replay(list, false);
   }
 
-  /** Like {@link #replay(CommandList)}, but with all commands in one batch. */
+  /// Like [#replay(CommandList)], but with all commands in one batch.
   @Nullable Finding replayAsOneBatch(CommandList list) {
     return replay(list, true);
   }
@@ -63,7 +61,7 @@ final class CommandReplayer<C, R> {
     }
   }
 
-  /** One state machine and its batches. As in the simulator, the checks run inside the reply. */
+  /// One state machine and its batches. As in the simulator, the checks run inside the reply.
   private final class Pass implements CommittedBatch<C, R> {
     private final CommandList list;
     private final @Nullable Pass reference;

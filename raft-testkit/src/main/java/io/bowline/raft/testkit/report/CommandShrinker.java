@@ -9,37 +9,32 @@ import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Searches for a short list of commands with the same symptom as a long one.
- *
- * <ol>
- *   <li>It removes ever smaller chunks of the list.
- *   <li>If many commands remain, it generates short lists, and shrinks those that fail. A command
- *       that names the 17th ID needs 16 earlier ones, whereas a run's first commands name small
- *       IDs.
- *   <li>It simplifies the result: ticks replace the commands that only made timers fire, the
- *       indexes count from 1, and the pauses become round numbers.
- * </ol>
- *
- * <p>A cluster could commit each of these lists, because it may lose or delay any request, and a
- * tick may be late. The work is counted in commands, so that the result does not depend on the
- * machine's speed. Not thread-safe.
- */
+/// Searches for a short list of commands with the same symptom as a long one.
+///
+/// 1. It removes ever smaller chunks of the list.
+/// 2. If many commands remain, it generates short lists, and shrinks those that fail. A command
+///    that names the 17th ID needs 16 earlier ones, whereas a run's first commands name small IDs.
+/// 3. It simplifies the result: ticks replace the commands that only made timers fire, the indexes
+///    count from 1, and the pauses become round numbers.
+///
+/// A cluster could commit each of these lists, because it may lose or delay any request, and a tick
+/// may be late. The work is counted in commands, so that the result does not depend on the
+/// machine's speed. Not thread-safe.
 final class CommandShrinker {
-  /** A longer list is no easier to read than the run's own failure. */
+  /// A longer list is no easier to read than the run's own failure.
   static final int MAX_COMMANDS = 100;
 
-  /** The number of replayed commands for step 1, and again for step 2. */
+  /// The number of replayed commands for step 1, and again for step 2.
   static final int BUDGET = 100_000;
 
-  /** The cost of a new state machine, in commands. */
+  /// The cost of a new state machine, in commands.
   private static final int REPLAY_COST = 10;
 
   private static final int SHORT_ENOUGH = 6;
 
   private static final long MILLISECOND = 1_000_000;
 
-  /** The units to which a pause is rounded down, in nanoseconds. The first removes it. */
+  /// The units to which a pause is rounded down, in nanoseconds. The first removes it.
   private static final long[] UNITS = {
     Long.MAX_VALUE, 1_000_000_000, 100_000_000, 10_000_000, MILLISECOND
   };
@@ -48,17 +43,15 @@ final class CommandShrinker {
   private final Finding original;
   private long work;
 
-  /** The replayer returns a list's first failure, or null if it has none. */
+  /// The replayer returns a list's first failure, or null if it has none.
   CommandShrinker(Function<CommandList, @Nullable Finding> replayer, Finding original) {
     this.replayer = replayer;
     this.original = original;
   }
 
-  /**
-   * Runs steps 1 and 2.
-   *
-   * @param generator receives the best list so far, and returns another one to try
-   */
+  /// Runs steps 1 and 2.
+  ///
+  /// @param generator receives the best list so far, and returns another one to try
   Finding shrink(UnaryOperator<CommandList> generator) {
     Finding best = removeChunks(original);
     work = 0;
@@ -90,12 +83,10 @@ final class CommandShrinker {
     return best;
   }
 
-  /**
-   * Runs step 3, which takes up to 12 replays for each command.
-   *
-   * @param tick the encoded tick, or null if the service has no timers
-   * @param level the application level that a unit test uses
-   */
+  /// Runs step 3, which takes up to 12 replays for each command.
+  ///
+  /// @param tick the encoded tick, or null if the service has no timers
+  /// @param level the application level that a unit test uses
   Finding simplify(Finding start, @Nullable ByteBuffer tick, int level) {
     List<Entry> inOneTerm = new ArrayList<>(start.list().entries());
     inOneTerm.replaceAll(e -> new Entry(e.index(), 1, e.timeNanos(), e.level(), e.command()));
@@ -118,7 +109,7 @@ final class CommandShrinker {
     return best;
   }
 
-  /** Removes or rounds the pause before a command, if the failure allows it. */
+  /// Removes or rounds the pause before a command, if the failure allows it.
   private Finding roundPause(Finding best, int position) {
     List<Entry> entries = best.list().entries();
     long previous = position == 0 ? 0 : entries.get(position - 1).timeNanos();
@@ -153,7 +144,7 @@ final class CommandShrinker {
     return found == null ? best : found;
   }
 
-  /** Returns null unless the list fails with the original symptom. */
+  /// Returns null unless the list fails with the original symptom.
   private @Nullable Finding replay(CommandList list) {
     work += list.size() + REPLAY_COST;
     Finding found = replayer.apply(list);

@@ -3,16 +3,14 @@ package io.bowline.raft.testkit.report;
 import io.bowline.raft.testkit.values.ValueText;
 import java.time.Duration;
 
-/**
- * Prints a run's own failure if shrinking it takes long. The user's code may loop for ever on other
- * commands than the run's, and the test would then end without any report.
- */
+/// Prints a run's own failure if shrinking it takes long. The user's code may loop for ever on
+/// other commands than the run's, and the test would then end without any report.
 public final class ShrinkTimer implements AutoCloseable {
   private static final Duration DELAY = Duration.ofSeconds(20);
 
   private final Thread thread;
 
-  /** Starts the timer, whose thread ends when it is closed. */
+  /// Starts the timer, whose thread ends when it is closed.
   public ShrinkTimer(String failure) {
     thread =
         Thread.ofPlatform()

@@ -1,4 +1,4 @@
-/** Formats the parts of a failure report that JUnit tests and jqwik properties share. */
+/// Formats the parts of a failure report that JUnit tests and jqwik properties share.
 @NullMarked
 package io.bowline.raft.testkit.report;
 

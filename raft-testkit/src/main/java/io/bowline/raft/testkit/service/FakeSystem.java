@@ -6,13 +6,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/**
- * Stands in for a system that a service calls, as {@code ServiceUnderTest.performing} describes.
- *
- * @param factory creates the fake of one run
- * @param check throws if the fake has seen something wrong
- * @param performers each connects one call table to the fake
- * @param <F> the type of the fake
- */
+/// Stands in for a system that a service calls, as `ServiceUnderTest.performing` describes.
+///
+/// @param factory creates the fake of one run
+/// @param check throws if the fake has seen something wrong
+/// @param performers each connects one call table to the fake
+/// @param <F> the type of the fake
 public record FakeSystem<F>(
     Supplier<F> factory, Consumer<F> check, List<Function<F, CallPerformer<?, ?>>> performers) {}

@@ -8,29 +8,25 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The calls that simulated clients and nodes make of one typed query.
- *
- * @param type the query
- * @param first generates a request, with no other source of randomness
- * @param next null if the query is read. Otherwise it is watched in a loop, and this function
- *     computes the next request from the last one and its reply
- * @param expected computes a read's reply from the model's state and the request, or null if no
- *     model checks the replies
- * @param <Q> the request type
- * @param <A> the reply type
- */
+/// The calls that simulated clients and nodes make of one typed query.
+///
+/// @param type the query
+/// @param first generates a request, with no other source of randomness
+/// @param next null if the query is read. Otherwise it is watched in a loop, and this function
+///   computes the next request from the last one and its reply
+/// @param expected computes a read's reply from the model's state and the request, or null if no
+///   model checks the replies
+/// @param <Q> the request type
+/// @param <A> the reply type
 public record QueryWorkload<Q, A>(
     QueryType<Q, A> type,
     Function<RandomGenerator, Q> first,
     @Nullable BiFunction<Q, A, Q> next,
     @Nullable BiFunction<Object, Q, A> expected) {
-  /**
-   * Validates the components.
-   *
-   * @throws IllegalArgumentException if a query that cannot wait is to be watched, or if a watch
-   *     has an expected reply
-   */
+  /// Validates the components.
+  ///
+  /// @throws IllegalArgumentException if a query that cannot wait is to be watched, or if a watch
+  ///   has an expected reply
   public QueryWorkload {
     requireNonNull(type, "type");
     requireNonNull(first, "first");
@@ -44,7 +40,7 @@ public record QueryWorkload<Q, A>(
     }
   }
 
-  /** Creates a workload whose replies no model checks. */
+  /// Creates a workload whose replies no model checks.
   public QueryWorkload(
       QueryType<Q, A> type,
       Function<RandomGenerator, Q> first,

@@ -1,29 +1,29 @@
 package io.bowline.raft.testkit.service;
 
-/** An extension point at which a node or client calls user code. */
+/// An extension point at which a node or client calls user code.
 public enum Seam {
-  /** Encoding a command or query. */
+  /// Encoding a command or query.
   ENCODE_COMMAND,
-  /** Decoding a command or query. */
+  /// Decoding a command or query.
   DECODE_COMMAND,
-  /** Encoding a reply. */
+  /// Encoding a reply.
   ENCODE_REPLY,
-  /** Decoding a reply. */
+  /// Decoding a reply.
   DECODE_REPLY,
-  /** Applying committed commands. */
+  /// Applying committed commands.
   APPLY,
-  /** Querying the state machine. */
+  /// Querying the state machine.
   QUERY,
-  /** Taking a snapshot. */
+  /// Taking a snapshot.
   SNAPSHOT,
-  /** Writing a snapshot. */
+  /// Writing a snapshot.
   WRITE_SNAPSHOT,
-  /** Restoring a snapshot. */
+  /// Restoring a snapshot.
   RESTORE,
-  /** Notifying a listener. */
+  /// Notifying a listener.
   LISTENER,
-  /** Reporting a metric. */
+  /// Reporting a metric.
   METRICS,
-  /** Running a callback attached to a future. */
+  /// Running a callback attached to a future.
   CALLBACK
 }

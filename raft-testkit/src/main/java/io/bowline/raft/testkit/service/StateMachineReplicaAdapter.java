@@ -9,7 +9,7 @@ import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Adds the hooks of a {@link Replica} to a user's state machine. */
+/// Adds the hooks of a [Replica] to a user's state machine.
 final class StateMachineReplicaAdapter<C, R, M extends StateMachine<C, R>>
     implements Replica<C, R> {
   private final M machine;

@@ -1,7 +1,5 @@
-/**
- * A service under test, as the simulator sees it: its replicas, requests and expected replies.
- * Start with {@code Served}.
- */
+/// A service under test, as the simulator sees it: its replicas, requests and expected replies.
+/// Start with `Served`.
 @NullMarked
 package io.bowline.raft.testkit.service;
 

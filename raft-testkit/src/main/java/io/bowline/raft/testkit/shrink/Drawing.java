@@ -8,18 +8,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Locale;
 
-/**
- * Writes an HTML diagram of a failed run to {@code target/sim}, or to the directory set by {@code
- * -Dbowline.pictures}.
- */
+/// Writes an HTML diagram of a failed run to `target/sim`, or to the directory set by
+/// `-Dbowline.pictures`.
 public final class Drawing {
   private Drawing() {}
 
-  /**
-   * Replays the plan up to its failure and returns the path of the diagram.
-   *
-   * @param name the test name, which forms the file name together with the seed
-   */
+  /// Replays the plan up to its failure and returns the path of the diagram.
+  ///
+  /// @param name the test name, which forms the file name together with the seed
   public static Path of(String name, RunPlan plan, Application<?, ?> application)
       throws IOException {
     Path file =

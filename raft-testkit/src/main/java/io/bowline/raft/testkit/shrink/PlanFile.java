@@ -15,18 +15,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/**
- * Converts a {@link RunPlan} to and from text. The header has the form {@code # seed=0x5DEE nodes=3
- * clients=1 operations=40 length=PT15S areas=NETWORK,DISK layout=HOST_DIRECTORY}, where the last
- * three fields are optional. One line per fault follows, in {@link FaultSchedule} format.
- */
+/// Converts a [RunPlan] to and from text. The header has the form `# seed=0x5DEE nodes=3 clients=1
+/// operations=40 length=PT15S areas=NETWORK,DISK layout=HOST_DIRECTORY`, where the last three
+/// fields are optional. One line per fault follows, in [FaultSchedule] format.
 public final class PlanFile {
   private static final Pattern HEADER =
       Pattern.compile("^\\uFEFF?\\h*#\\h*(seed=[^#\\r\\n]*)", Pattern.MULTILINE);
 
   private PlanFile() {}
 
-  /** Formats a plan, which should have an explicit fault schedule. */
+  /// Formats a plan, which should have an explicit fault schedule.
   public static String format(RunPlan plan) {
     FaultSchedule schedule = plan.schedule();
     Duration length = plan.length();
@@ -44,12 +42,10 @@ public final class PlanFile {
         + (schedule == null ? "" : schedule.format());
   }
 
-  /**
-   * Parses a plan. The header is the first comment that starts with {@code seed=}. Spaces and other
-   * comments are ignored as in {@link FaultSchedule#parse}.
-   *
-   * @throws IllegalArgumentException if a line is malformed; the message quotes the line
-   */
+  /// Parses a plan. The header is the first comment that starts with `seed=`. Spaces and other
+  /// comments are ignored as in [FaultSchedule#parse].
+  ///
+  /// @throws IllegalArgumentException if a line is malformed; the message quotes the line
   public static RunPlan parse(String text) {
     Matcher header = HEADER.matcher(text);
     if (!header.find()) {
@@ -66,11 +62,9 @@ public final class PlanFile {
     return plan;
   }
 
-  /**
-   * Parses a decimal or hexadecimal seed. Reports print a negative seed as unsigned hexadecimal.
-   *
-   * @throws NumberFormatException if the text is not a 64-bit number
-   */
+  /// Parses a decimal or hexadecimal seed. Reports print a negative seed as unsigned hexadecimal.
+  ///
+  /// @throws NumberFormatException if the text is not a 64-bit number
   public static long parseSeed(String text) {
     return text.startsWith("0x")
         ? Long.parseUnsignedLong(text.substring(2), 16)
@@ -130,10 +124,8 @@ public final class PlanFile {
     }
   }
 
-  /**
-   * Returns a random seed at which to start a batch of runs. The caller should print it so that the
-   * runs can be repeated. Tests should use fixed seeds instead.
-   */
+  /// Returns a random seed at which to start a batch of runs. The caller should print it so that
+  /// the runs can be repeated. Tests should use fixed seeds instead.
   public static long freshSeed() {
     // Use 44-bit seeds: short enough to type, but long enough that two campaigns are unlikely to
     // run the same seeds.

@@ -7,11 +7,10 @@ import io.bowline.raft.testkit.SimulatedRun;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 
-/**
- * Checks whether a failing run is deterministic. Replay and shrinking are meaningless if it is not.
- */
+/// Checks whether a failing run is deterministic. Replay and shrinking are meaningless if it is
+/// not.
 public final class Repetition {
-  /** The message to show for a nondeterministic run. */
+  /// The message to show for a nondeterministic run.
   public static final String DOES_NOT_REPEAT =
       "the same plan does not repeat: the service is nondeterministic. Look for a "
           + "clock, a random number, a thread, an identity hash"
@@ -20,10 +19,8 @@ public final class Repetition {
 
   private Repetition() {}
 
-  /**
-   * Replays the failure twice. Returns whether both replays have the same events and fail the
-   * original check at the original step.
-   */
+  /// Replays the failure twice. Returns whether both replays have the same events and fail the
+  /// original check at the original step.
   public static boolean holds(CampaignFailure found, Application<?, ?> application) {
     Fingerprint first = replay(found.plan(), application);
     return first.check().equals(found.check())
@@ -31,10 +28,8 @@ public final class Repetition {
         && first.equals(replay(found.plan(), application));
   }
 
-  /**
-   * The values that must be equal for two runs to count as identical. {@code events} hashes the
-   * simulator's events, and {@code applied} the state machines' replies and states.
-   */
+  /// The values that must be equal for two runs to count as identical. `events` hashes the
+  /// simulator's events, and `applied` the state machines' replies and states.
   private record Fingerprint(String check, long step, long events, long applied) {}
 
   private static Fingerprint replay(RunPlan plan, Application<?, ?> application) {

@@ -9,12 +9,10 @@ import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The parts of a run's result that {@link Shrinker} needs.
- *
- * @param recorded see {@link SimulatedRun#recordedPlan}
- * @param operations the number of requests, or a large number if the run threw
- */
+/// The parts of a run's result that [Shrinker] needs.
+///
+/// @param recorded see [SimulatedRun#recordedPlan]
+/// @param operations the number of requests, or a large number if the run threw
 public record ReplayResult(@Nullable CampaignFailure failure, RunPlan recorded, long operations) {
   private static final long UNKNOWN_OPERATIONS = 1 << 16;
 
@@ -23,7 +21,7 @@ public record ReplayResult(@Nullable CampaignFailure failure, RunPlan recorded, 
     return of(plan, run::run, run::recordedPlan);
   }
 
-  /** Runs the plan, and then asks for its recorded form. */
+  /// Runs the plan, and then asks for its recorded form.
   public static ReplayResult of(RunPlan plan, Supplier<RunReport> run, Supplier<RunPlan> recorded) {
     try {
       RunReport report = run.get();

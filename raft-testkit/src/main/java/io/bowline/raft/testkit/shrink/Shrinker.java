@@ -15,14 +15,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
-/**
- * Minimizes a failing run. It tries fewer fault kinds, nodes, clients, faults and operations, then
- * shorter and earlier faults. Each candidate plan is replayed, and kept if it fails the same check.
- * Only scheduled faults are injected; delays and event order still come from the seed. Not
- * thread-safe.
- */
+/// Minimizes a failing run. It tries fewer fault kinds, nodes, clients, faults and operations, then
+/// shorter and earlier faults. Each candidate plan is replayed, and kept if it fails the same
+/// check. Only scheduled faults are injected; delays and event order still come from the seed. Not
+/// thread-safe.
 public final class Shrinker {
-  /** The maximum number of simulation runs spent on minimizing one failure. */
+  /// The maximum number of simulation runs spent on minimizing one failure.
   public static final int MAX_REPLAYS = 500;
 
   private static final int SEEDS_FOR_FEWER_NODES = 8;
@@ -38,12 +36,10 @@ public final class Shrinker {
   private long operations;
   private int replays;
 
-  /**
-   * Creates a shrinker for a failure with a user-supplied service.
-   *
-   * @param maxReplays the maximum number of replays, capped at {@link #MAX_REPLAYS}
-   * @param isOutOfTime asked after each candidate; true ends the search
-   */
+  /// Creates a shrinker for a failure with a user-supplied service.
+  ///
+  /// @param maxReplays the maximum number of replays, capped at [#MAX_REPLAYS]
+  /// @param isOutOfTime asked after each candidate; true ends the search
   public Shrinker(
       CampaignFailure found,
       Application<?, ?> application,
@@ -57,11 +53,9 @@ public final class Shrinker {
         _ -> {});
   }
 
-  /**
-   * Creates a shrinker that runs each plan with {@code replayer}.
-   *
-   * @param progress receives one line per replay
-   */
+  /// Creates a shrinker that runs each plan with `replayer`.
+  ///
+  /// @param progress receives one line per replay
   public Shrinker(
       CampaignFailure found, Function<RunPlan, ReplayResult> replayer, Consumer<String> progress) {
     this(found, replayer, MAX_REPLAYS, () -> false, progress);
@@ -82,19 +76,17 @@ public final class Shrinker {
     this.failure = found;
   }
 
-  /**
-   * The result of shrinking.
-   *
-   * @param failure the failure and plan of the smallest failing run
-   * @param strikesBefore the number of faults in the original run, without its calm periods
-   * @param replays the number of replays performed
-   * @param reproduced false if the run had many groups or is not deterministic, in which case the
-   *     plan is unchanged
-   */
+  /// The result of shrinking.
+  ///
+  /// @param failure the failure and plan of the smallest failing run
+  /// @param strikesBefore the number of faults in the original run, without its calm periods
+  /// @param replays the number of replays performed
+  /// @param reproduced false if the run had many groups or is not deterministic, in which case the
+  ///   plan is unchanged
   public record Shrunk(
       CampaignFailure failure, int strikesBefore, int replays, boolean reproduced) {}
 
-  /** Shrinks the plan until no step reduces it further or the replay limit is reached. */
+  /// Shrinks the plan until no step reduces it further or the replay limit is reached.
   public Shrunk shrink() {
     replays++;
     ReplayResult first = replayer.apply(found.plan());
@@ -133,10 +125,8 @@ public final class Shrinker {
     }
   }
 
-  /**
-   * Tries to reproduce the failure with fewer nodes and clients. Each size is tried with several
-   * seeds, because changing the size also changes the random delays and timeouts.
-   */
+  /// Tries to reproduce the failure with fewer nodes and clients. Each size is tried with several
+  /// seeds, because changing the size also changes the random delays and timeouts.
   private void dropMachines() {
     for (int nodes = 1; nodes < smallest.nodes(); nodes++) {
       for (int other = 0; other < SEEDS_FOR_FEWER_NODES; other++) {
@@ -158,14 +148,14 @@ public final class Shrinker {
     }
   }
 
-  /** Returns the faults whose targets exist in a cluster of the given size. */
+  /// Returns the faults whose targets exist in a cluster of the given size.
   private List<Strike> faultsWithin(int nodes, int clients) {
     return scheduledFaults().stream()
         .filter(strike -> FaultTargets.allWithin(strike, nodes, clients))
         .toList();
   }
 
-  /** Removes ever smaller chunks of the fault schedule (Zeller's delta debugging, ddmin). */
+  /// Removes ever smaller chunks of the fault schedule (Zeller's delta debugging, ddmin).
   private void dropFaults() {
     int parts = 2;
     while (!scheduledFaults().isEmpty() && replays < maxReplays) {
@@ -217,7 +207,7 @@ public final class Shrinker {
     }
   }
 
-  /** Shortens the run by moving each fault, and all faults after it, earlier. */
+  /// Shortens the run by moving each fault, and all faults after it, earlier.
   private void moveFaultsEarlier() {
     for (int i = 0; i < scheduledFaults().size(); i++) {
       long before = i == 0 ? 0 : scheduledFaults().get(i - 1).atNanos();
@@ -255,10 +245,8 @@ public final class Shrinker {
     return withFaults(changed);
   }
 
-  /**
-   * Runs a simplified plan. If it fails the same check as the original run, makes it the smallest
-   * known failing plan and returns true.
-   */
+  /// Runs a simplified plan. If it fails the same check as the original run, makes it the smallest
+  /// known failing plan and returns true.
   private boolean tryCandidate(RunPlan plan, String description) {
     if (replays >= maxReplays || !tried.add(PlanFile.format(plan))) {
       return false;

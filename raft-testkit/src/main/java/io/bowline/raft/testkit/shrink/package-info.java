@@ -1,4 +1,4 @@
-/** Repeats, shrinks and draws a failed run. Start with {@code Shrinker}. */
+/// Repeats, shrinks and draws a failed run. Start with `Shrinker`.
 @NullMarked
 package io.bowline.raft.testkit.shrink;
 

@@ -1,4 +1,4 @@
-/** The options of a simulated run, its observer and its failure. */
+/// The options of a simulated run, its observer and its failure.
 @NullMarked
 package io.bowline.raft.testkit.simulation;
 

@@ -13,11 +13,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
-/**
- * A fault-injecting TCP proxy on the loopback interface. It imitates a partition by holding back
- * traffic in both directions without losing any. A real partition looks the same to an application,
- * because TCP retransmits the lost packets after it heals. Thread-safe.
- */
+/// A fault-injecting TCP proxy on the loopback interface. It imitates a partition by holding back
+/// traffic in both directions without losing any. A real partition looks the same to an
+/// application, because TCP retransmits the lost packets after it heals. Thread-safe.
 public final class TcpProxy implements AutoCloseable {
   private final InetSocketAddress target;
   private final ServerSocket listener;
@@ -35,15 +33,13 @@ public final class TcpProxy implements AutoCloseable {
   private volatile long byteLimit = Long.MAX_VALUE;
   private volatile boolean closed;
 
-  /** Starts a proxy for the {@code host:port} of a server on this machine. */
+  /// Starts a proxy for the `host:port` of a server on this machine.
   public TcpProxy(String target) throws IOException {
     this(target, _ -> {});
   }
 
-  /**
-   * Starts a proxy that passes each client-side socket to {@code accepted}. Closing such a socket
-   * also closes the target's side.
-   */
+  /// Starts a proxy that passes each client-side socket to `accepted`. Closing such a socket also
+  /// closes the target's side.
   public TcpProxy(String target, Consumer<Socket> accepted) throws IOException {
     int port = Integer.parseInt(target.substring(target.lastIndexOf(':') + 1));
     this.target = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
@@ -52,12 +48,12 @@ public final class TcpProxy implements AutoCloseable {
     daemon("accept", this::accept);
   }
 
-  /** Returns the address to connect to in place of the target. */
+  /// Returns the address to connect to in place of the target.
   public String address() {
     return "127.0.0.1:" + listener.getLocalPort();
   }
 
-  /** Suspends forwarding. No bytes are forwarded after this method returns. */
+  /// Suspends forwarding. No bytes are forwarded after this method returns.
   public synchronized void hold() {
     held = true;
     try {
@@ -69,38 +65,38 @@ public final class TcpProxy implements AutoCloseable {
     }
   }
 
-  /** Stalls each direction of each connection once it has carried more than {@code bytes}. */
+  /// Stalls each direction of each connection once it has carried more than `bytes`.
   public synchronized void holdAfter(long bytes) {
     heldAfterBytes = bytes;
     notifyAll();
   }
 
-  /** Holds back the target's first bytes on each new connection for the given time. */
+  /// Holds back the target's first bytes on each new connection for the given time.
   public void delayFirstReply(Duration delay) {
     firstReplyDelay = delay;
   }
 
-  /** Closes all current connections. The proxy still accepts new ones. */
+  /// Closes all current connections. The proxy still accepts new ones.
   public void cut() {
     drop(sockets.toArray(Socket[]::new));
   }
 
-  /** Resets new connections as soon as they are accepted. */
+  /// Resets new connections as soon as they are accepted.
   public void refuse() {
     refused = true;
   }
 
-  /** Resets each connection once it has carried {@code bytes} bytes in either direction. */
+  /// Resets each connection once it has carried `bytes` bytes in either direction.
   public void resetAfterBytes(long bytes) {
     byteLimit = bytes;
   }
 
-  /** Returns the number of connection attempts so far. */
+  /// Returns the number of connection attempts so far.
   public int connectionAttempts() {
     return connectionAttempts.get();
   }
 
-  /** Clears all faults and delivers the delayed bytes. */
+  /// Clears all faults and delivers the delayed bytes.
   public synchronized void release() {
     held = false;
     heldAfterBytes = Long.MAX_VALUE;
@@ -179,7 +175,7 @@ public final class TcpProxy implements AutoCloseable {
     drop(from, to);
   }
 
-  /** Writes outside the lock, so that a slow reader does not stall the other connections. */
+  /// Writes outside the lock, so that a slow reader does not stall the other connections.
   private void deliver(OutputStream out, byte[] bytes, int length, long carried)
       throws IOException, InterruptedException {
     synchronized (this) {
@@ -196,7 +192,7 @@ public final class TcpProxy implements AutoCloseable {
     }
   }
 
-  /** Waits while traffic is held for a direction that has carried this many bytes. */
+  /// Waits while traffic is held for a direction that has carried this many bytes.
   private synchronized void awaitRelease(long carried) throws IOException, InterruptedException {
     while ((held || carried > heldAfterBytes) && !closed) {
       wait();
@@ -206,7 +202,7 @@ public final class TcpProxy implements AutoCloseable {
     }
   }
 
-  /** Closes the sockets with a TCP RST. */
+  /// Closes the sockets with a TCP RST.
   private void reset(Socket... ends) throws IOException {
     for (Socket socket : ends) {
       sockets.remove(socket);

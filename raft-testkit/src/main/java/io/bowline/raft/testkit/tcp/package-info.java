@@ -1,8 +1,6 @@
-/**
- * Fault injection on real TCP connections, for the conformance kits and Bowline's own tests.
- *
- * <p>Internal to the testkit; may change in any release.
- */
+/// Fault injection on real TCP connections, for the conformance kits and Bowline's own tests.
+///
+/// Internal to the testkit; may change in any release.
 @NullMarked
 package io.bowline.raft.testkit.tcp;
 

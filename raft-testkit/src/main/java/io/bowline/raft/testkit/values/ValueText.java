@@ -12,26 +12,26 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Prints a user's values in failures, within a limit and without control characters. */
+/// Prints a user's values in failures, within a limit and without control characters.
 public final class ValueText {
   private static final int MAX_VALUE_CHARS = 500;
   private static final int MAX_MESSAGE_CHARS = 8_000;
 
-  /** The number of characters shown on each side of a difference. */
+  /// The number of characters shown on each side of a difference.
   private static final int CONTEXT_CHARS = 40;
 
-  /** The difference between two shorter values is easy to see. */
+  /// The difference between two shorter values is easy to see.
   private static final int SHORT_VALUE_CHARS = 2 * CONTEXT_CHARS;
 
-  /** Matches a field's name, as in {@code total=}, or a bracket or comma. */
+  /// Matches a field's name, as in `total=`, or a bracket or comma.
   private static final Pattern STRUCTURE = Pattern.compile("\\b(\\w{1,40})=|[\\[\\](){},]");
 
-  /** Marks the text of an array, or of a class without {@code toString}. */
+  /// Marks the text of an array, or of a class without `toString`.
   private static final Pattern IDENTITY_HASH = Pattern.compile("@[0-9a-f]{1,8}(?![\\w.@-])");
 
   private ValueText() {}
 
-  /** Returns the value as one line of limited length. */
+  /// Returns the value as one line of limited length.
   public static String printable(@Nullable Object value) {
     String text = whole(value);
     return text.length() <= MAX_VALUE_CHARS
@@ -40,7 +40,7 @@ public final class ValueText {
             + ("... (" + text.length() + " characters)");
   }
 
-  /** Limits a message of several lines. Its end stays, because that often gives the remedy. */
+  /// Limits a message of several lines. Its end stays, because that often gives the remedy.
   public static String printableMessage(String text) {
     int half = MAX_MESSAGE_CHARS / 2;
     String kept =
@@ -50,7 +50,7 @@ public final class ValueText {
     return kept.lines().map(ControlCharacters::escape).collect(joining("\n"));
   }
 
-  /** Returns a clause that shows where two long values first differ, and otherwise "". */
+  /// Returns a clause that shows where two long values first differ, and otherwise "".
   public static String difference(@Nullable Object first, @Nullable Object second) {
     String a = whole(first);
     String b = whole(second);
@@ -67,10 +67,8 @@ public final class ValueText {
         + (": " + around(a, at) + " against " + around(b, at));
   }
 
-  /**
-   * Returns the path of the field that contains a position, such as {@code lines.cents}. It reads
-   * the text and not the value, because a user's {@code toString} may hide a secret.
-   */
+  /// Returns the path of the field that contains a position, such as `lines.cents`. It reads the
+  /// text and not the value, because a user's `toString` may hide a secret.
   private static String fieldAt(String text, int at) {
     List<String> path = new ArrayList<>(List.of(""));
     Matcher token = STRUCTURE.matcher(text).region(0, at);

@@ -1,8 +1,6 @@
-/**
- * Compares and prints a user's commands, replies and states.
- *
- * <p>Internal to the testkit; may change in any release.
- */
+/// Compares and prints a user's commands, replies and states.
+///
+/// Internal to the testkit; may change in any release.
 @NullMarked
 package io.bowline.raft.testkit.values;
 

@@ -9,10 +9,9 @@ import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Injects faults into the user code (state machine, codecs, listeners) of one simulated machine.
- * Pending faults survive restarts, as a bug in user code would. Used only on the simulation thread.
- */
+/// Injects faults into the user code (state machine, codecs, listeners) of one simulated machine.
+/// Pending faults survive restarts, as a bug in user code would. Used only on the simulation
+/// thread.
 public final class ForeignCode {
   private static final class PendingFault {
     private final @Nullable Thrown what;
@@ -35,61 +34,52 @@ public final class ForeignCode {
     this.simulation = simulation;
   }
 
-  /** Makes the next {@code times} calls to the given kind of user code throw. */
+  /// Makes the next `times` calls to the given kind of user code throw.
   public void throwsNext(Seam seam, Thrown what, int times) {
     pendingFaults.put(seam, new PendingFault(what, times));
   }
 
-  /**
-   * Makes the next {@code times} calls to the given kind of user code set their thread's interrupt
-   * flag.
-   */
+  /// Makes the next `times` calls to the given kind of user code set their thread's interrupt flag.
   public void interruptsNext(Seam seam, int times) {
     pendingFaults.put(seam, new PendingFault(null, times));
   }
 
-  /** Makes the callback executor reject the next {@code times} tasks. */
+  /// Makes the callback executor reject the next `times` tasks.
   public void rejectsNext(int times) {
     rejections = times;
   }
 
-  /** While suspended, calls to user code leave the pending faults for later. */
+  /// While suspended, calls to user code leave the pending faults for later.
   public void setSuspended(boolean value) {
     suspended = value;
   }
 
-  /** Clears all pending faults. */
+  /// Clears all pending faults.
   public void behaves() {
     pendingFaults.clear();
     rejections = 0;
   }
 
-  /** Whether any fault is pending. */
+  /// Whether any fault is pending.
   public boolean misbehaves() {
     return !pendingFaults.isEmpty() || rejections > 0;
   }
 
-  /**
-   * Records that the node restarted. Exceptions injected before the restart are forgotten, so they
-   * are not accepted as the reason for a later halt.
-   */
+  /// Records that the node restarted. Exceptions injected before the restart are forgotten, so they
+  /// are not accepted as the reason for a later halt.
   public void started() {
     mayEndTheNode = null;
     applying = 0;
   }
 
-  /**
-   * Returns the kind of exception that was injected into the current process and allows its node to
-   * halt, or {@code null} if there is none.
-   */
+  /// Returns the kind of exception that was injected into the current process and allows its node
+  /// to halt, or `null` if there is none.
   public @Nullable Thrown mayEndTheNode() {
     return mayEndTheNode;
   }
 
-  /**
-   * Records that the node is calling the state machine's {@code apply}, during which any exception
-   * halts the node.
-   */
+  /// Records that the node is calling the state machine's `apply`, during which any exception halts
+  /// the node.
   public void appliesFrom() {
     applying++;
   }
@@ -98,10 +88,8 @@ public final class ForeignCode {
     applying--;
   }
 
-  /**
-   * Called whenever the node invokes the given kind of user code. Throws or interrupts the thread
-   * if such a fault is pending.
-   */
+  /// Called whenever the node invokes the given kind of user code. Throws or interrupts the thread
+  /// if such a fault is pending.
   public void called(Seam seam) {
     if (!pendingFaults.isEmpty() && !suspended) {
       PendingFault fault = pendingFaults.get(seam);
@@ -141,10 +129,8 @@ public final class ForeignCode {
     fault.what.spring();
   }
 
-  /**
-   * Called whenever a task is submitted to the callback executor. Throws if a fault has scheduled
-   * the executor to reject it.
-   */
+  /// Called whenever a task is submitted to the callback executor. Throws if a fault has scheduled
+  /// the executor to reject it.
   public void executes() {
     if (rejections > 0) {
       rejections--;

@@ -4,10 +4,8 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.testkit.service.Seam;
 import java.nio.ByteBuffer;
 
-/**
- * Wraps a codec so that the simulator can make its calls on one machine throw or interrupt their
- * thread.
- */
+/// Wraps a codec so that the simulator can make its calls on one machine throw or interrupt their
+/// thread.
 public record ForeignCodec<T>(Codec<T> codec, ForeignCode foreign, Seam encodes, Seam decodes)
     implements Codec<T> {
   public static <T> ForeignCodec<T> ofCommands(Codec<T> codec, ForeignCode foreign) {

@@ -25,42 +25,36 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.random.RandomGenerator;
 
-/**
- * The simulator's built-in service. Each account has a sum and a hash chain of its commands, so a
- * duplicated, lost or reordered command changes the next reply.
- */
+/// The simulator's built-in service. Each account has a sum and a hash chain of its commands, so a
+/// duplicated, lost or reordered command changes the next reply.
 public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
   static final int ACCOUNTS = 8;
 
-  /** The account of ticks and of the leader task. Clients do not use it. */
+  /// The account of ticks and of the leader task. Clients do not use it.
   static final int LEADER_ACCOUNT = ACCOUNTS;
 
-  /** Maximum size of an encoded command, in bytes. */
+  /// Maximum size of an encoded command, in bytes.
   public static final int MAX_COMMAND_BYTES = 4_096;
 
   private static final int MAX_COMMAND_PADDING = 4_000;
   private static final int MAX_SNAPSHOT_PADDING = 600_000;
 
-  /**
-   * The workload is divided into phases of this many commands. Some phases generate larger commands
-   * than the others.
-   */
+  /// The workload is divided into phases of this many commands. Some phases generate larger
+  /// commands than the others.
   private static final int COMMANDS_PER_PHASE = 64;
 
   private final boolean hasLeaderWork;
 
-  /** Reads an account on a view. */
+  /// Reads an account on a view.
   private static final QueryType<Long, LedgerAnswer> ACCOUNT =
       QueryType.of("account", Codec.int64(), LedgerAnswer.CODEC);
 
-  /** The distance between the sums that watches wait for. It exceeds any command's amount. */
+  /// The distance between the sums that watches wait for. It exceeds any command's amount.
   private static final int MILESTONE_STEP = 128;
 
-  /**
-   * Waits until an account's sum reaches a milestone. Each milestone is signalled only once, so no
-   * later signal can make up for a lost one. Milestone {@code m} belongs to account {@code m %
-   * ACCOUNTS}, and is its step number {@code m / ACCOUNTS}.
-   */
+  /// Waits until an account's sum reaches a milestone. Each milestone is signalled only once, so no
+  /// later signal can make up for a lost one. Milestone `m` belongs to account `m % ACCOUNTS`, and
+  /// is its step number `m / ACCOUNTS`.
   private static final QueryType<Long, LedgerAnswer> MILESTONE =
       QueryType.of("milestone", Codec.int64(), LedgerAnswer.CODEC)
           .waitingOn(
@@ -71,7 +65,7 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
     return state.sum() / MILESTONE_STEP * ACCOUNTS + account;
   }
 
-  /** Creates the service. All state is in its replicas. */
+  /// Creates the service. All state is in its replicas.
   public Ledger() {
     this(false);
   }
@@ -80,7 +74,7 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
     this.hasLeaderWork = hasLeaderWork;
   }
 
-  /** Returns the service of a randomized run. Half of all seeds add timers and a leader task. */
+  /// Returns the service of a randomized run. Half of all seeds add timers and a leader task.
   public static Ledger ofSeed(long seed) {
     return new Ledger(new Prng(seed).split("leader work").nextBoolean());
   }
@@ -120,9 +114,7 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
     return new LedgerOp(0, account(random), 0, 0);
   }
 
-  /**
-   * Picks the account for a request. Half of all requests go to account 0, to create contention.
-   */
+  /// Picks the account for a request. Half of all requests go to account 0, to create contention.
   private static int account(RandomGenerator random) {
     return random.nextBoolean() ? 0 : random.nextInt(ACCOUNTS);
   }
@@ -142,7 +134,7 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
     return new LedgerModel();
   }
 
-  /** The state machine of one node process. */
+  /// The state machine of one node process.
   private static class Machine
       implements Replica<LedgerOp, LedgerAnswer>,
           QueryableStateMachine<LedgerOp, LedgerAnswer>,
@@ -178,7 +170,7 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
       return Prng.mix(Prng.mix(answer.sum() + account) + answer.chain());
     }
 
-    /** Reads the live state, so that a run fails if the node writes it after a later command. */
+    /// Reads the live state, so that a run fails if the node writes it after a later command.
     @Override
     public StateSnapshot snapshot() {
       return out -> write(accounts, out);
@@ -219,10 +211,8 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
       }
     }
 
-    /**
-     * Returns filler bytes for a snapshot. About one snapshot in eight gets some, so that not all
-     * snapshots fit into a single chunk.
-     */
+    /// Returns filler bytes for a snapshot. About one snapshot in eight gets some, so that not all
+    /// snapshots fit into a single chunk.
     private static byte[] snapshotPadding(LedgerAnswer account) {
       long drawn = Prng.mix(account.chain());
       byte[] snapshotPadding =
@@ -256,7 +246,7 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
     }
   }
 
-  /** Adds timers, which change the state hash but no reply. Its snapshots are isolated. */
+  /// Adds timers, which change the state hash but no reply. Its snapshots are isolated.
   private static final class TimedMachine extends Machine
       implements TimedStateMachine<LedgerOp, LedgerAnswer> {
     private LedgerTimers timers = new LedgerTimers();

@@ -4,13 +4,11 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.testkit.engine.Prng;
 import java.nio.ByteBuffer;
 
-/**
- * A reply from the {@link Ledger}: the state of one account.
- *
- * @param sum the total added to the account
- * @param chain a hash chain of the applied commands' serials, which reveals duplicated, lost or
- *     reordered commands
- */
+/// A reply from the [Ledger]: the state of one account.
+///
+/// @param sum the total added to the account
+/// @param chain a hash chain of the applied commands' serials, which reveals duplicated, lost or
+///   reordered commands
 public record LedgerAnswer(long sum, long chain) {
   public static final LedgerAnswer EMPTY = new LedgerAnswer(0, 0);
 
@@ -35,10 +33,8 @@ public record LedgerAnswer(long sum, long chain) {
     return Prng.mix(chain + serial);
   }
 
-  /**
-   * Returns an account's hash before the command with this serial number, given its hash after.
-   * {@link #chainAfter} can be inverted because it is a bijection.
-   */
+  /// Returns an account's hash before the command with this serial number, given its hash after.
+  /// [#chainAfter] can be inverted because it is a bijection.
   static long chainBefore(long chain, long serial) {
     return Prng.unmix(chain) - serial;
   }

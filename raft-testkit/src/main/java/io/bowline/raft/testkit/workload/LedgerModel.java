@@ -9,14 +9,12 @@ import java.util.Set;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The sequential model of the {@link Ledger}, partitioned by account. */
+/// The sequential model of the [Ledger], partitioned by account.
 public final class LedgerModel
     implements Model<LedgerModel.State, Request<LedgerOp>, LedgerAnswer> {
-  /**
-   * The state of one account.
-   *
-   * @param count the number of commands applied to it
-   */
+  /// The state of one account.
+  ///
+  /// @param count the number of commands applied to it
   record State(LedgerAnswer answer, int count) {}
 
   private static final State EMPTY = new State(LedgerAnswer.EMPTY, 0);
@@ -53,21 +51,17 @@ public final class LedgerModel
     return output == null || output.equals(after.answer()) ? after : null;
   }
 
-  /**
-   * Returns a model that knows the order in which this history's commands were applied, which
-   * speeds up the search. The order is recovered from the running hash of commands that each reply
-   * contains.
-   */
+  /// Returns a model that knows the order in which this history's commands were applied, which
+  /// speeds up the search. The order is recovered from the running hash of commands that each reply
+  /// contains.
   @Override
   public LedgerModel informed(List<Operation<Request<LedgerOp>, LedgerAnswer>> history) {
     return new LedgerModel(new LedgerOrderReconstructor(history));
   }
 
-  /**
-   * Returns a filter that accepts only states consistent with the command order that the hashes in
-   * the replies reveal. States after the last observed command are all accepted. If the replies
-   * imply conflicting orders, no state is.
-   */
+  /// Returns a filter that accepts only states consistent with the command order that the hashes in
+  /// the replies reveal. States after the last observed command are all accepted. If the replies
+  /// imply conflicting orders, no state is.
   @Override
   public Predicate<State> reachable(List<LedgerAnswer> outputs) {
     if (chains == null) {

@@ -14,19 +14,15 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Works out the order in which one account's commands were applied. Each reply contains a running
- * hash of all commands so far, the chain value. The hash is invertible, so a command's reply also
- * reveals the value before it. Gaps are filled by trying the commands that got no reply. The result
- * is a tree, because contradictory replies give one value two successors.
- */
+/// Works out the order in which one account's commands were applied. Each reply contains a running
+/// hash of all commands so far, the chain value. The hash is invertible, so a command's reply also
+/// reveals the value before it. Gaps are filled by trying the commands that got no reply. The
+/// result is a tree, because contradictory replies give one value two successors.
 final class LedgerOrderReconstructor {
   private static final int MAX_TRIES = 200_000;
 
-  /**
-   * For one value of an account's running hash: the value before the last command, and the number
-   * of commands hashed so far.
-   */
+  /// For one value of an account's running hash: the value before the last command, and the number
+  /// of commands hashed so far.
   private record Link(long before, int length) {}
 
   private final Map<Long, Link> links = new LinkedHashMap<>();
@@ -39,7 +35,7 @@ final class LedgerOrderReconstructor {
   private final Set<Long> serials = new LinkedHashSet<>();
   private int tries;
 
-  /** The low 16 bits of each wanted value. It rejects most guesses without boxing them. */
+  /// The low 16 bits of each wanted value. It rejects most guesses without boxing them.
   private final BitSet wantedBits = new BitSet();
 
   LedgerOrderReconstructor(List<Operation<Request<LedgerOp>, LedgerAnswer>> history) {
@@ -70,10 +66,8 @@ final class LedgerOrderReconstructor {
     fillGaps();
   }
 
-  /**
-   * Extends the known command order from the given hash values, by repeatedly adding the commands
-   * whose replies show that they came next.
-   */
+  /// Extends the known command order from the given hash values, by repeatedly adding the commands
+  /// whose replies show that they came next.
   private void followReplies(List<Long> from) {
     Deque<Long> ends = new ArrayDeque<>(from);
     while (!ends.isEmpty()) {
@@ -91,10 +85,8 @@ final class LedgerOrderReconstructor {
     return known != null && links.putIfAbsent(chain, new Link(before, known.length() + 1)) == null;
   }
 
-  /**
-   * Tries to connect hash values from replies that do not yet fit into the known command order. For
-   * each gap it guesses any single command, or a sequence of commands that got no reply.
-   */
+  /// Tries to connect hash values from replies that do not yet fit into the known command order.
+  /// For each gap it guesses any single command, or a sequence of commands that got no reply.
   private void fillGaps() {
     List<Long> ends = new ArrayList<>(links.keySet());
     for (int i = 0; i < ends.size() && !isComplete(); i++) {
@@ -127,10 +119,8 @@ final class LedgerOrderReconstructor {
     return false;
   }
 
-  /**
-   * Recursively extends the running hash {@code chain} with each unused command that got no reply,
-   * looking for a hash value known from a reply. {@code depth} commands have been guessed so far.
-   */
+  /// Recursively extends the running hash `chain` with each unused command that got no reply,
+  /// looking for a hash value known from a reply. `depth` commands have been guessed so far.
   private void fillGaps(long end, long chain, int depth) {
     for (int i = 0; i < candidates.length; i++) {
       if (tries > MAX_TRIES) {
@@ -162,12 +152,10 @@ final class LedgerOrderReconstructor {
     followReplies(List.of(chain));
   }
 
-  /**
-   * Returns the successive values of the account's running hash, starting from the empty account,
-   * in a command order that produces all the given values.
-   *
-   * @return {@code null} if there is no such order
-   */
+  /// Returns the successive values of the account's running hash, starting from the empty account,
+  /// in a command order that produces all the given values.
+  ///
+  /// @return `null` if there is no such order
   @Nullable List<Long> pathThrough(Set<Long> chains) {
     long longest = 0;
     for (long chain : chains) {

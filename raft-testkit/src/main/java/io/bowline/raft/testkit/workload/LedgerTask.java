@@ -4,10 +4,8 @@ import io.bowline.raft.LeaderTask;
 import io.bowline.raft.Leadership;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The leader task of one {@link Ledger} process. It proposes a few commands in a row, and ignores
- * the end of its leadership: each run also proposes with the previous run's leadership.
- */
+/// The leader task of one [Ledger] process. It proposes a few commands in a row, and ignores the
+/// end of its leadership: each run also proposes with the previous run's leadership.
 final class LedgerTask implements LeaderTask<LedgerOp, LedgerAnswer> {
   private static final int COMMANDS_PER_RUN = 3;
   private static final LedgerOp COMMAND = new LedgerOp(0, Ledger.LEADER_ACCOUNT, 1, 0);

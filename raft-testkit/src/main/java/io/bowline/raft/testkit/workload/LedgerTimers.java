@@ -7,20 +7,18 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.OptionalLong;
 
-/**
- * The timers of one {@link Ledger} replica. Some commands set or cancel their account's timer. A
- * plain array repeats the deadlines, to check that each timer fires exactly once, with the first
- * command at or after its deadline.
- */
+/// The timers of one [Ledger] replica. Some commands set or cancel their account's timer. A plain
+/// array repeats the deadlines, to check that each timer fires exactly once, with the first command
+/// at or after its deadline.
 final class LedgerTimers {
   private static final long NANOS_PER_AMOUNT = 30_000_000L;
 
   private final TimerMap<Integer> timers = new TimerMap<>();
 
-  /** Each account's deadline, or 0 if it has no timer. */
+  /// Each account's deadline, or 0 if it has no timer.
   private final long[] expected = new long[Ledger.ACCOUNTS];
 
-  /** A hash chain of the firings, with their order and log indexes. */
+  /// A hash chain of the firings, with their order and log indexes.
   private long fired;
 
   private String violation = "";

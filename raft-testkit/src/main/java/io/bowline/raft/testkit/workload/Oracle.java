@@ -11,25 +11,23 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Keeps every version of the model's state, so that a reply can be checked against the state at its
- * log index. Not thread-safe.
- */
+/// Keeps every version of the model's state, so that a reply can be checked against the state at
+/// its log index. Not thread-safe.
 public final class Oracle<S, C, R> {
-  /** The model's state for one key, valid from the given log index until the key next changes. */
+  /// The model's state for one key, valid from the given log index until the key next changes.
   private record Version<S>(long index, S state) {}
 
   private final Model<S, Request<C>, R> model;
   private final Map<Object, List<Version<S>>> keys = new LinkedHashMap<>();
 
-  /** The last reply that the model has rejected. The description of that failure follows it. */
+  /// The last reply that the model has rejected. The description of that failure follows it.
   private @Nullable R rejected;
 
   Oracle(Model<S, Request<C>, R> model) {
     this.model = model;
   }
 
-  /** Returns an oracle for the model, or {@code null} if the model is null. */
+  /// Returns an oracle for the model, or `null` if the model is null.
   public static <C, R> @Nullable Oracle<?, C, R> of(@Nullable Model<?, Request<C>, R> model) {
     return model == null ? null : capture(model);
   }
@@ -38,11 +36,9 @@ public final class Oracle<S, C, R> {
     return new Oracle<>(model);
   }
 
-  /**
-   * Applies a command to the model. Indexes must increase from call to call.
-   *
-   * @return whether the model allows the reply
-   */
+  /// Applies a command to the model. Indexes must increase from call to call.
+  ///
+  /// @return whether the model allows the reply
   public boolean applied(long index, Request<C> command, R reply) {
     List<Version<S>> versions = keys.computeIfAbsent(model.key(command), _ -> new ArrayList<>());
     S before = versions.isEmpty() ? model.initial() : versions.getLast().state();
@@ -55,15 +51,13 @@ public final class Oracle<S, C, R> {
     return true;
   }
 
-  /**
-   * Returns whether the reply is correct for a query that read the state at the given log index.
-   */
+  /// Returns whether the reply is correct for a query that read the state at the given log index.
   public boolean mayAnswer(long index, Request<C> query, R reply) {
     rejected = model.step(stateAt(model.key(query), index), query, reply) == null ? reply : null;
     return rejected == null;
   }
 
-  /** Describes the model's state and expected reply at the index, for a failure message. */
+  /// Describes the model's state and expected reply at the index, for a failure message.
   public String describe(long index, Request<C> request) {
     S state = stateAt(model.key(request), index);
     R expected = model.expected(state, request);
@@ -73,9 +67,8 @@ public final class Oracle<S, C, R> {
         + ValueText.difference(rejected, expected);
   }
 
-  /**
-   * Returns the model's state for a key after all commands up to and including the given log index.
-   */
+  /// Returns the model's state for a key after all commands up to and including the given log
+  /// index.
   S stateAt(Object key, long index) {
     List<Version<S>> versions = keys.getOrDefault(key, List.of());
     int low = 0;

@@ -28,10 +28,8 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests less common features of the simulator: checking a node's shutdown, putting invalid numbers
- * into messages, running two Raft groups on each host, and restoring or swapping data directories.
- */
+/// Tests less common features of the simulator: checking a node's shutdown, putting invalid numbers
+/// into messages, running two Raft groups on each host, and restoring or swapping data directories.
 class ClusterEdgeCasesTest {
   private static final NodeId FIRST = NodeId.of("n1");
 
@@ -49,7 +47,7 @@ class ClusterEdgeCasesTest {
     return startCluster(ClusterSettings.faultFree(3, 2));
   }
 
-  /** Stops the workload and returns an idle follower, so that closing it starts immediately. */
+  /// Stops the workload and returns an idle follower, so that closing it starts immediately.
   private SimulatedNode idleFollower(Cluster cluster) {
     cluster.history().end();
     simulation.run(Duration.ofSeconds(5));

@@ -10,10 +10,8 @@ import io.bowline.raft.testkit.workload.Ledger;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that {@code bowline.commit.index} advances while a node's disk is stalled, whereas {@code
- * bowline.apply.index} waits for the disk.
- */
+/// Tests that `bowline.commit.index` advances while a node's disk is stalled, whereas
+/// `bowline.apply.index` waits for the disk.
 class CommitGaugeTest {
   @Test
   void commitGaugeAdvancesWhileLocalDiskIsStalled() {

@@ -12,10 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests whom an unexplained halt accuses. The simulator decides by the reason's text, which only a
- * bug in Bowline produces, so the test also checks that the runtime's source still has that text.
- */
+/// Tests whom an unexplained halt accuses. The simulator decides by the reason's text, which only a
+/// bug in Bowline produces, so the test also checks that the runtime's source still has that text.
 class HaltBlameTest {
   private static final Path RUNTIME = Path.of("../raft-core/src/main/java/io/bowline/raft/runtime");
 

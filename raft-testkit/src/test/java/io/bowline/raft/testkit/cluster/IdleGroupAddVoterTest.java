@@ -20,7 +20,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests adding a node to an idle group whose logs are compacted. */
+/// Tests adding a node to an idle group whose logs are compacted.
 class IdleGroupAddVoterTest {
   private static final int NEWCOMER = 3;
 
@@ -32,7 +32,7 @@ class IdleGroupAddVoterTest {
           new Ledger());
   private final RetainedLogTracker kept = cluster.protocol().retainedLogs();
 
-  /** The node to restart during the snapshot transfer. */
+  /// The node to restart during the snapshot transfer.
   enum Victim {
     NOBODY,
     LEADER,

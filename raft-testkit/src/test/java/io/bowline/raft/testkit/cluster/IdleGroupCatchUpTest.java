@@ -21,22 +21,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests that a node that was unavailable catches up even though no new commands are proposed. It
- * has three heartbeat intervals, plus one round trip for each attempt by the leader to find where
- * their logs match. Afterwards the leader must stop sending entries.
- */
+/// Tests that a node that was unavailable catches up even though no new commands are proposed. It
+/// has three heartbeat intervals, plus one round trip for each attempt by the leader to find where
+/// their logs match. Afterwards the leader must stop sending entries.
 class IdleGroupCatchUpTest {
   private static final long MILLI = 1_000_000;
   private static final long HEARTBEAT = 100 * MILLI;
 
-  /** Allows for a network round trip, an fsync and scheduling delays. */
+  /// Allows for a network round trip, an fsync and scheduling delays.
   private static final long ROUND_TRIP = 10 * MILLI;
 
   private static final int PROBES = 4;
   private static final Duration LONG = Duration.ofSeconds(10);
 
-  /** Records the messages sent to one node. */
+  /// Records the messages sent to one node.
   private static final class TrafficRecorder implements SimulatedNetwork.Observer {
     private final Simulation simulation;
     private final int to;
@@ -126,7 +124,7 @@ class IdleGroupCatchUpTest {
     }
   }
 
-  /** Runs until the node has caught up with the leader, and checks the time and bytes needed. */
+  /// Runs until the node has caught up with the leader, and checks the time and bytes needed.
   private void assertCatchesUp(int slot, TrafficRecorder sent, long maxBytes) {
     long began = simulation.now();
     while (cluster.node(slot).lastApplied() < cluster.node(leader()).lastApplied()) {

@@ -19,7 +19,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests each rule of the fault model of {@link SimulatedDisk}. */
+/// Tests each rule of the fault model of [SimulatedDisk].
 class SimulatedDiskTest {
   private static final Path DIR = Path.of("/data/log");
   private static final Path FILE = DIR.resolve("a");
@@ -76,7 +76,7 @@ class SimulatedDiskTest {
     assertThat(read(file, 7, 1)).isEqualTo("x");
   }
 
-  /** The durability model would otherwise take the footer for the next entry. */
+  /// The durability model would otherwise take the footer for the next entry.
   @Test
   void footerAfterAnEntryThatEndsWithZerosIsNoContent() throws IOException {
     DiskFile file = durableFile();
@@ -89,7 +89,7 @@ class SimulatedDiskTest {
     assertThat(contentBytes).containsExactly(0L);
   }
 
-  /** The durability model would otherwise miss a vote that a node wrote twice and then synced. */
+  /// The durability model would otherwise miss a vote that a node wrote twice and then synced.
   @Test
   void retriedWriteReportsTheBytesThatItsFailedAttemptLeftInTheCache() throws IOException {
     DiskFile file = durableFile();

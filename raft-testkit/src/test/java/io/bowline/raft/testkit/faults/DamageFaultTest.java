@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests the effect of individual disk and crash faults on a simulated cluster. */
+/// Tests the effect of individual disk and crash faults on a simulated cluster.
 @Tag("slow")
 class DamageFaultTest {
   private static final NodeId N2 = NodeId.of("n2");

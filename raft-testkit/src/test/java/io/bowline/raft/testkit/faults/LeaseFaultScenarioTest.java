@@ -10,10 +10,8 @@ import io.bowline.raft.testkit.workload.Ledger;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that the fault scenarios for leader leases produce the rare situations that they are
- * designed to provoke.
- */
+/// Tests that the fault scenarios for leader leases produce the rare situations that they are
+/// designed to provoke.
 class LeaseFaultScenarioTest {
   private static final long SECOND = 1_000_000_000L;
 

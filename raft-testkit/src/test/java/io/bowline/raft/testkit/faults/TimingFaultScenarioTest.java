@@ -24,10 +24,8 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that each timing fault scenario, on its own, produces the rare situation that it is
- * designed to provoke, and that the group then recovers.
- */
+/// Tests that each timing fault scenario, on its own, produces the rare situation that it is
+/// designed to provoke, and that the group then recovers.
 @Tag("slow")
 class TimingFaultScenarioTest {
   private static final NodeId FIRST = NodeId.of("n1");
@@ -36,10 +34,8 @@ class TimingFaultScenarioTest {
   private final Simulation simulation = new Simulation(7);
   private final Cluster cluster = new Cluster(simulation, settings(), new Ledger());
 
-  /**
-   * Returns settings without the in-memory cache of recent log entries, so that the leader must
-   * read entries for a lagging follower from disk.
-   */
+  /// Returns settings without the in-memory cache of recent log entries, so that the leader must
+  /// read entries for a lagging follower from disk.
   private static ClusterSettings settings() {
     ClusterSettings calm = ClusterSettings.faultFree(3, 6);
     return new ClusterSettings(
@@ -120,10 +116,8 @@ class TimingFaultScenarioTest {
         FaultMark.READS_OUTLAST_THEIR_DEADLINE, new TimingStorm.OnlyReads(4_000 * MILLI));
   }
 
-  /**
-   * Injects the fault several times, because a single attempt produces this situation with only
-   * three seeds out of five.
-   */
+  /// Injects the fault several times, because a single attempt produces this situation with only
+  /// three seeds out of five.
   @Test
   void followerAcknowledgesAPrefixWhileItsLaterEntriesConflictWithTheLeader() {
     assertReachesCoveragePoint(

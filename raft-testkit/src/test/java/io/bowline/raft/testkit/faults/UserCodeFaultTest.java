@@ -22,9 +22,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the injection of user code faults, and the checks that detect callers that mishandle them.
- */
+/// Tests the injection of user code faults, and the checks that detect callers that mishandle them.
 class UserCodeFaultTest {
   private static final NodeId FIRST = NodeId.of("n1");
 

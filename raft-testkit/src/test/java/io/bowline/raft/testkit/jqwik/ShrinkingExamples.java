@@ -27,10 +27,8 @@ import net.jqwik.api.constraints.LongRange;
 import net.jqwik.api.domains.Domain;
 import net.jqwik.api.domains.DomainContext;
 
-/**
- * Deliberately failing properties that {@link ShrinkingTest} runs. The class name keeps the build
- * from running them directly.
- */
+/// Deliberately failing properties that [ShrinkingTest] runs. The class name keeps the build from
+/// running them directly.
 final class ShrinkingExamples {
   private ShrinkingExamples() {}
 
@@ -45,7 +43,7 @@ final class ShrinkingExamples {
     }
   }
 
-  /** A stateless state machine that replies with the command it receives. */
+  /// A stateless state machine that replies with the command it receives.
   private static final class EchoStateMachine implements StateMachine<Long, Long> {
     @Override
     public void apply(CommittedBatch<Long, Long> batch) {
@@ -60,10 +58,8 @@ final class ShrinkingExamples {
     }
   }
 
-  /**
-   * Runs the echo service against a model that rejects the reply to any command above 4. {@code
-   * hash} supplies the state hash.
-   */
+  /// Runs the echo service against a model that rejects the reply to any command above 4. `hash`
+  /// supplies the state hash.
   private static void runEchoes(List<Long> commands, LongSupplier hash) {
     RunPlan plan =
         RunPlan.of(1)
@@ -93,7 +89,7 @@ final class ShrinkingExamples {
     }
   }
 
-  /** Fails at the first command of every try, and counts the state machines of the search. */
+  /// Fails at the first command of every try, and counts the state machines of the search.
   static class Counted {
     static final AtomicInteger TRIES = new AtomicInteger();
     static final AtomicInteger SEARCHES = new AtomicInteger();
@@ -108,7 +104,7 @@ final class ShrinkingExamples {
               .explainedBy(0L, (_, asked) -> asked, (_, _) -> 4L));
     }
 
-    /** Each search ends with one such replay. */
+    /// Each search ends with one such replay.
     private static EchoStateMachine newMachine() {
       if (StackWalker.getInstance()
           .walk(frames -> frames.anyMatch(f -> f.getMethodName().equals("replayAsOneBatch")))) {
@@ -118,7 +114,7 @@ final class ShrinkingExamples {
     }
   }
 
-  /** Logs at the end of each run, outside the nodes, as a handler does in the snapshot checks. */
+  /// Logs at the end of each run, outside the nodes, as a handler does in the snapshot checks.
   static class Logging {
     static final AtomicInteger ENDED_RUNS = new AtomicInteger();
 
@@ -137,7 +133,7 @@ final class ShrinkingExamples {
     }
   }
 
-  /** Its commands differ in a replay after the try, although the service is deterministic. */
+  /// Its commands differ in a replay after the try, although the service is deterministic.
   static class CounterInGenerator {
     @Property(seed = "1", tries = 1)
     void echoes(@ForAll boolean unused) {
@@ -170,11 +166,9 @@ final class ShrinkingExamples {
   @Domain(RaftDomain.class)
   @Domain(DomainContext.Global.class)
   static class FailsOnRestart {
-    /**
-     * A property that fails if any of the three nodes restarts, which it detects by the creation of
-     * a fourth state machine. jqwik shrinks the commands first, because shorter runs leave more
-     * time for shrinking the faults.
-     */
+    /// A property that fails if any of the three nodes restarts, which it detects by the creation
+    /// of a fourth state machine. jqwik shrinks the commands first, because shorter runs leave more
+    /// time for shrinking the faults.
     @Property(seed = "1", tries = 20)
     void failsWhenAnyNodeRestarts(
         @ForAll("commands") List<Long> commands,

@@ -11,7 +11,7 @@ import net.jqwik.api.lifecycle.LifecycleHook;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests the shrunk counterexample and message of a failing property. */
+/// Tests the shrunk counterexample and message of a failing property.
 @Tag("slow")
 class ShrinkingTest {
   @Test
@@ -62,7 +62,7 @@ class ShrinkingTest {
         .contains("\nreplay ");
   }
 
-  /** jqwik would load such a class, which cannot link if only the testkit is on the module path. */
+  /// jqwik would load such a class, which cannot link if only the testkit is on the module path.
   @Test
   void testkitRegistersNoGlobalHook() {
     assertThat(Path.of("src/main/resources/META-INF/services/" + LifecycleHook.class.getName()))

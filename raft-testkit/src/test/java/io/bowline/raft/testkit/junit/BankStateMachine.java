@@ -6,10 +6,8 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.testkit.ServiceUnderTest;
 import java.util.function.Supplier;
 
-/**
- * A test state machine that transfers money between two accounts. Invariant: the balances sum to
- * zero.
- */
+/// A test state machine that transfers money between two accounts. Invariant: the balances sum to
+/// zero.
 class BankStateMachine implements StateMachine<Long, Long> {
   private long left;
   private long right;
@@ -48,7 +46,7 @@ class BankStateMachine implements StateMachine<Long, Long> {
     return left + right;
   }
 
-  /** A faulty bank that credits one unit too much when the amount is a multiple of 10. */
+  /// A faulty bank that credits one unit too much when the amount is a multiple of 10.
   static final class OverCrediting extends BankStateMachine {
     @Override
     long credit(long amount) {

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that users can extend the conformance classes from their own packages. */
+/// Tests that users can extend the conformance classes from their own packages.
 @Tag("slow")
 class ConformanceKitsTest {
   @ParameterizedTest

@@ -12,10 +12,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 
-/**
- * Sample tests that {@link SimTestAnnotationTest} runs. Some fail on purpose, so the class name
- * keeps the build from running them directly.
- */
+/// Sample tests that [SimTestAnnotationTest] runs. Some fail on purpose, so the class name keeps
+/// the build from running them directly.
 final class Examples {
   private Examples() {}
 
@@ -40,7 +38,7 @@ final class Examples {
     }
   }
 
-  /** Its calls fail by themselves, but its clients make them only after a node has restarted. */
+  /// Its calls fail by themselves, but its clients make them only after a node has restarted.
   static class BrokenAfterRestart {
     private boolean hasRestarted;
 
@@ -75,7 +73,7 @@ final class Examples {
     }
   }
 
-  /** Uses a state machine whose replies depend on state outside the simulation. */
+  /// Uses a state machine whose replies depend on state outside the simulation.
   static class Nondeterministic {
     private static final AtomicLong EXTERNAL_COUNTER = new AtomicLong();
 
@@ -116,7 +114,7 @@ final class Examples {
     }
   }
 
-  /** Logs at the end of each run, outside the nodes, as a handler does in the snapshot checks. */
+  /// Logs at the end of each run, outside the nodes, as a handler does in the snapshot checks.
   static class Logging {
     static final AtomicLong ENDED_RUNS = new AtomicLong();
 

@@ -11,10 +11,8 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/**
- * Compares the linearizability checker with a brute-force search, and round-trips histories through
- * text.
- */
+/// Compares the linearizability checker with a brute-force search, and round-trips histories
+/// through text.
 class CheckerProperties {
   private static final Model<String, Call, String> MODEL = Models.compareAndSet("0");
 
@@ -29,11 +27,9 @@ class CheckerProperties {
     }
   }
 
-  /**
-   * Decides by brute force whether the operations are linearizable, by trying every order. An
-   * operation may come next if no remaining one returned before its invocation. Operations without
-   * a reply may be left out.
-   */
+  /// Decides by brute force whether the operations are linearizable, by trying every order. An
+  /// operation may come next if no remaining one returned before its invocation. Operations without
+  /// a reply may be left out.
   private static boolean isLinearizable(String state, List<Operation<Call, String>> rest) {
     if (rest.stream().noneMatch(Operation::isKnown)) {
       return true;

@@ -5,14 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Assertions on the counterexample reported for a non-linearizable history. */
+/// Assertions on the counterexample reported for a non-linearizable history.
 final class CounterexampleAssertions {
   private CounterexampleAssertions() {}
 
-  /**
-   * Asserts that the counterexample's replies alone are contradictory, and that discarding any one
-   * removes the contradiction.
-   */
+  /// Asserts that the counterexample's replies alone are contradictory, and that discarding any one
+  /// removes the contradiction.
   static <S, I, O> void assertMinimal(
       Model<S, I, O> model, List<Operation<I, O>> history, Verdict.Violated<I, O> bad) {
     assertThat(bad.minimal()).isTrue();

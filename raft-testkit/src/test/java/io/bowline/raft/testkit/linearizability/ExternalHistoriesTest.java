@@ -13,11 +13,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks histories from other projects against their known verdicts. Reads {@code
- * -Dbowline.testdata=DIR}, and is skipped if that property is not set. A relative path starts at
- * the project's root.
- */
+/// Checks histories from other projects against their known verdicts. Reads
+/// `-Dbowline.testdata=DIR`, and is skipped if that property is not set. A relative path starts at
+/// the project's root.
 class ExternalHistoriesTest {
   private final Map<String, Boolean> expectedVerdicts = new TreeMap<>();
   private int checkedCount;

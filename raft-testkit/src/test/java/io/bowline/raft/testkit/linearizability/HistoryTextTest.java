@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests recording, formatting and parsing of histories. */
+/// Tests recording, formatting and parsing of histories.
 class HistoryTextTest {
   private final HistoryText<Call, String> text = HistoryText.ofCalls();
 

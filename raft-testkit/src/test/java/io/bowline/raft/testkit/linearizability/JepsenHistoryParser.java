@@ -11,7 +11,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Parses histories recorded by other projects, in Jepsen's log and EDN formats. */
+/// Parses histories recorded by other projects, in Jepsen's log and EDN formats.
 final class JepsenHistoryParser {
   private static final Pattern LOG =
       Pattern.compile("INFO\\s+jepsen\\.util - (\\d+)\\s+:(\\w+)\\s+:(\\w+)\\s+(.*)");
@@ -21,13 +21,11 @@ final class JepsenHistoryParser {
 
   private JepsenHistoryParser() {}
 
-  /**
-   * A call that a Jepsen client has invoked but that has not returned yet, with its invocation
-   * time.
-   */
+  /// A call that a Jepsen client has invoked but that has not returned yet, with its invocation
+  /// time.
   private record PendingCall(Call call, long at) {}
 
-  /** Pairs each process's invocations with their returns to build operations. */
+  /// Pairs each process's invocations with their returns to build operations.
   private static final class HistoryBuilder {
     private final List<Operation<Call, String>> operations = new ArrayList<>();
     private final Map<Integer, PendingCall> open = new HashMap<>();
@@ -60,7 +58,7 @@ final class JepsenHistoryParser {
     }
   }
 
-  /** Reads the history of a compare-and-set register that starts as nil. */
+  /// Reads the history of a compare-and-set register that starts as nil.
   static List<Operation<Call, String>> readRegisterLog(Path file) throws IOException {
     HistoryBuilder recorded = new HistoryBuilder();
     for (String line : Files.readAllLines(file)) {
@@ -94,7 +92,7 @@ final class JepsenHistoryParser {
     };
   }
 
-  /** Reads the history of a map whose values start as empty strings. */
+  /// Reads the history of a map whose values start as empty strings.
   static List<Operation<Call, String>> readMap(Path file) throws IOException {
     HistoryBuilder recorded = new HistoryBuilder();
     for (String line : Files.readAllLines(file)) {

@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the checker on constructed histories with obvious verdicts. */
+/// Tests the checker on constructed histories with obvious verdicts.
 class LinearizabilityCheckerTest {
   private final List<Operation<Call, String>> history = new ArrayList<>();
 
@@ -43,10 +43,8 @@ class LinearizabilityCheckerTest {
     assertLinearizable(Models.counter());
   }
 
-  /**
-   * The search normally tries short sequences of unanswered operations before long ones, which is
-   * slow. It must skip that for operations whose presumed position (hint) is given.
-   */
+  /// The search normally tries short sequences of unanswered operations before long ones, which is
+  /// slow. It must skip that for operations whose presumed position (hint) is given.
   @Test
   void orderHintsKeepSearchShortForOperationsWithUnknownOutcome() {
     for (int i = 1; i <= 40; i++) {
@@ -206,10 +204,8 @@ class LinearizabilityCheckerTest {
     assertLinearizable(Models.appendList());
   }
 
-  /**
-   * The search must treat identical unanswered increments as interchangeable. Otherwise it would
-   * try all 2^40 subsets of them in this history.
-   */
+  /// The search must treat identical unanswered increments as interchangeable. Otherwise it would
+  /// try all 2^40 subsets of them in this history.
   @Test
   void searchTreatsIdenticalUnansweredIncrementsAsInterchangeable() {
     for (int i = 0; i < 40; i++) {
@@ -221,10 +217,8 @@ class LinearizabilityCheckerTest {
     assertThat(assertViolated(Models.counter()).part()).hasSize(1);
   }
 
-  /**
-   * Checks a history like those after a temporary loss of quorum. Many increments overlap, and the
-   * replies skip some counter values because increments that got no reply took effect.
-   */
+  /// Checks a history like those after a temporary loss of quorum. Many increments overlap, and the
+  /// replies skip some counter values because increments that got no reply took effect.
   @Test
   void acceptsSkippedCounterValuesThatUnansweredIncrementsAccountFor() {
     for (int i = 0; i < 6; i++) {
@@ -240,10 +234,8 @@ class LinearizabilityCheckerTest {
     assertViolated(Models.counter());
   }
 
-  /**
-   * The checker speeds up its search by assuming that a counter only grows. It must drop that
-   * assumption when the history adds a negative amount.
-   */
+  /// The checker speeds up its search by assuming that a counter only grows. It must drop that
+  /// assumption when the history adds a negative amount.
   @Test
   void counterAcceptsNegativeAmounts() {
     addCompleted(1, 9, "4", Call.of("add", "1"));

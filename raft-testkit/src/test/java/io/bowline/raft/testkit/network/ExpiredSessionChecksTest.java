@@ -13,7 +13,7 @@ import io.bowline.raft.testkit.engine.Simulation;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests the detection of clients that keep using an expired session. */
+/// Tests the detection of clients that keep using an expired session.
 class ExpiredSessionChecksTest {
   private final ExpiredSessionChecks sessions = new ExpiredSessionChecks(new Simulation(1), 4);
 

@@ -142,10 +142,8 @@ class RecordCodecTest {
 
   public record Ant() implements Unsorted {}
 
-  /**
-   * The subtypes of a sealed interface must get their type tags in name order. The order in which
-   * the compiler lists them can differ between builds, so the same seed would give different runs.
-   */
+  /// The subtypes of a sealed interface must get their type tags in name order. The order in which
+  /// the compiler lists them can differ between builds, so the same seed would give different runs.
   @Test
   void sealedCasesAreNumberedByName() {
     RecordCodec<Unsorted> codec = RecordCodec.of(Unsorted.class);

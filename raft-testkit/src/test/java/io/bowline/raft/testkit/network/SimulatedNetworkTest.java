@@ -49,7 +49,7 @@ class SimulatedNetworkTest {
     network.listen("n1:1", 1);
   }
 
-  /** A host that records its transport's callbacks and accepts any identity in a handshake. */
+  /// A host that records its transport's callbacks and accepts any identity in a handshake.
   private final class Host implements TransportHandler {
     private final ProcessLifetime life;
     private final Transport transport;

@@ -9,10 +9,8 @@ import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs the transport conformance suite against the simulated transport, without faults and in
- * virtual time.
- */
+/// Runs the transport conformance suite against the simulated transport, without faults and in
+/// virtual time.
 class SimulatedTransportConformanceTest extends TransportConformance {
   private static final Duration STEP = Duration.ofMillis(5);
 

@@ -33,15 +33,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
-/**
- * Three real hosts and their clients in virtual time, limited by a {@link SlowDisk}. A request is
- * the size of the reply that it asks for.
- */
+/// Three real hosts and their clients in virtual time, limited by a [SlowDisk]. A request is the
+/// size of the reply that it asks for.
 final class BusyGroup {
-  /** A session may cache 50 replies of this size. */
+  /// A session may cache 50 replies of this size.
   static final int LARGE_REPLY_BYTES = 64;
 
-  /** What the disk writes in half of the longest client timeout, as the manual advises. */
+  /// What the disk writes in half of the longest client timeout, as the manual advises.
   static final long ADVISED_QUEUE_BYTES =
       5 * SlowDisk.ENTRIES_PER_SECOND * (Frame.HEADER_BYTES + SessionHeader.BYTES + Integer.BYTES);
 
@@ -53,7 +51,7 @@ final class BusyGroup {
       Codec.of(size -> ByteBuffer.allocate(4).putInt(size).array(), ByteBuffer::getInt);
   private static final Codec<Integer> REPLIES = Codec.of(byte[]::new, ByteBuffer::remaining);
 
-  /** An entry has at least 64 bytes, so no follower gets more than the disk takes in one write. */
+  /// An entry has at least 64 bytes, so no follower gets more than the disk takes in one write.
   private static final int MAX_INFLIGHT_BYTES = 64 * SlowDisk.MAX_ENTRIES_PER_WRITE;
 
   final Simulation simulation;
@@ -62,7 +60,7 @@ final class BusyGroup {
   private final RaftConfig config;
   private int machinesUsed = MEMBERS;
 
-  /** Starts the group, and runs until it has elected a leader. */
+  /// Starts the group, and runs until it has elected a leader.
   BusyGroup(long seed, Duration fsync, long maxUncommittedBytes) {
     this(seed, fsync, maxUncommittedBytes, RaftConfig.defaults().proposalTimeout());
   }
@@ -102,7 +100,7 @@ final class BusyGroup {
         .timeout(timeout);
   }
 
-  /** Proposes on the leader's own node, or on any node if none leads. */
+  /// Proposes on the leader's own node, or on any node if none leads.
   CompletableFuture<Outcome<Integer>> propose(int replyBytes) {
     Node leader =
         nodes.stream().filter(node -> node.raft.isLeader()).findFirst().orElse(nodes.getFirst());

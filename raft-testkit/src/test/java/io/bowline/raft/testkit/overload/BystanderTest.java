@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that the remedies for an overload fail no call of a program that did not cause it. */
+/// Tests that the remedies for an overload fail no call of a program that did not cause it.
 class BystanderTest {
   private final BusyGroup group =
       new BusyGroup(1, Duration.ofMillis(5), BusyGroup.DEFAULT_QUEUE_BYTES);
@@ -30,7 +30,7 @@ class BystanderTest {
     var _ = job.submit(1).thenAccept(jobOutcomes::add);
   }
 
-  /** Starts three clients that together ask for twice the capacity. */
+  /// Starts three clients that together ask for twice the capacity.
   private Callers startOverload() {
     Callers crowd = new Callers(group, "crowd", 2.0 * SlowDisk.ENTRIES_PER_SECOND / 3, 1);
     for (int i = 0; i < 3; i++) {
@@ -75,7 +75,7 @@ class BystanderTest {
     assertThat(jobOutcomes).hasSize(400).allMatch(Outcome::hasReply);
   }
 
-  /** Proposes this many seconds of work at once on the leader, and returns the outcomes. */
+  /// Proposes this many seconds of work at once on the leader, and returns the outcomes.
   private List<Outcome<Integer>> runLocalBurst(int seconds) {
     List<Outcome<Integer>> outcomes = new ArrayList<>();
     for (int i = 0; i < seconds * SlowDisk.ENTRIES_PER_SECOND; i++) {

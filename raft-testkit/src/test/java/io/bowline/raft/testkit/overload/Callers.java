@@ -8,11 +8,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.function.Supplier;
 
-/** Callers that arrive at random, whether or not the earlier ones have been served. */
+/// Callers that arrive at random, whether or not the earlier ones have been served.
 final class Callers {
   private static final Duration RESUBMIT_DELAY = Duration.ofMillis(100);
 
-  /** The callers that arrived during one period. */
+  /// The callers that arrived during one period.
   static final class Period {
     int arrived;
     int served;
@@ -34,7 +34,7 @@ final class Callers {
   private Period period = new Period();
   private double perSecond;
 
-  /** Each caller makes up to {@code tries} calls, and is served if one succeeds. */
+  /// Each caller makes up to `tries` calls, and is served if one succeeds.
   Callers(BusyGroup group, String name, double perSecond, int tries) {
     this.group = group;
     this.random = group.simulation.random(name);
@@ -42,7 +42,7 @@ final class Callers {
     this.tries = tries;
   }
 
-  /** Adds a stream of arrivals at the current rate. */
+  /// Adds a stream of arrivals at the current rate.
   void keepCalling(Supplier<CompletableFuture<Outcome<Integer>>> call) {
     group.after(
         Duration.ofNanos(random.exponential((long) (1e9 / perSecond))),
@@ -53,10 +53,8 @@ final class Callers {
         });
   }
 
-  /**
-   * Like {@link #keepCalling}, with a virtual thread for each call. The simulation stands still
-   * until that thread blocks, and then checks on it periodically.
-   */
+  /// Like [#keepCalling], with a virtual thread for each call. The simulation stands still until
+  /// that thread blocks, and then checks on it periodically.
   void keepBlocking(Callable<Outcome<Integer>> call) {
     keepCalling(() -> {
       FutureTask<Outcome<Integer>> task = new FutureTask<>(call);
@@ -82,7 +80,7 @@ final class Callers {
     perSecond = callsPerSecond;
   }
 
-  /** Runs the simulation, and returns the callers that arrived meanwhile. */
+  /// Runs the simulation, and returns the callers that arrived meanwhile.
   Period runFor(Duration span) {
     Period counted = new Period();
     period = counted;
@@ -91,7 +89,7 @@ final class Callers {
     return counted;
   }
 
-  /** Runs the simulation until the period's callers have ended, and returns the share served. */
+  /// Runs the simulation until the period's callers have ended, and returns the share served.
   double awaitServedShare(Period counted) {
     while (!counted.hasEnded()) {
       group.simulation.run(RESUBMIT_DELAY);

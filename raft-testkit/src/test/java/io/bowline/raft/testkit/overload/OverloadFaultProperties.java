@@ -22,15 +22,15 @@ import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 import org.jspecify.annotations.Nullable;
 
-/** Tests that a service whose callers keep arriving recovers by itself when a fault has ended. */
+/// Tests that a service whose callers keep arriving recovers by itself when a fault has ended.
 class OverloadFaultProperties {
-  /** The time that a service may take to recover, beyond three of its clients' timeouts. */
+  /// The time that a service may take to recover, beyond three of its clients' timeouts.
   private static final Duration RECOVERY = Duration.ofSeconds(30);
 
-  /** A service has recovered if it serves 99% of the callers that arrive within this time. */
+  /// A service has recovered if it serves 99% of the callers that arrive within this time.
   private static final Duration PERIOD = Duration.ofSeconds(5);
 
-  /** Low enough that most faults make blocking callers wait for capacity. */
+  /// Low enough that most faults make blocking callers wait for capacity.
   private static final int BLOCKING_MAX_IN_FLIGHT = 256;
 
   enum Fault {
@@ -84,7 +84,7 @@ class OverloadFaultProperties {
     return periods.stream().anyMatch(period -> period.served >= 0.99 * period.arrived);
   }
 
-  /** Runs the service through the fault, if any, and returns the periods until it has recovered. */
+  /// Runs the service through the fault, if any, and returns the periods until it has recovered.
   private List<Callers.Period> run(Service service, @Nullable Fault fault, Duration length) {
     BusyGroup group =
         new BusyGroup(
@@ -125,7 +125,7 @@ class OverloadFaultProperties {
     return periods;
   }
 
-  /** Keeps the build short and repeatable, unless {@code -Dbowline.properties.seed} is given. */
+  /// Keeps the build short and repeatable, unless `-Dbowline.properties.seed` is given.
   static final class PinnedSeed implements AroundPropertyHook {
     @Override
     public PropertyExecutionResult aroundProperty(

@@ -6,7 +6,7 @@ import io.bowline.raft.client.RaftClient;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Tests that an overload does not keep returning if the leader's queue outlasts the timeouts. */
+/// Tests that an overload does not keep returning if the leader's queue outlasts the timeouts.
 class RelapseTest {
   private static final int CLIENTS = 2;
   private static final double CAPACITY = (double) SlowDisk.ENTRIES_PER_SECOND / CLIENTS;

@@ -13,14 +13,12 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 
-/** A log in memory whose appends take virtual time, so that it limits a group's throughput. */
+/// A log in memory whose appends take virtual time, so that it limits a group's throughput.
 final class SlowDisk {
   static final int ENTRIES_PER_SECOND = 200;
 
-  /**
-   * A node bounds a write by its bytes, and these entries are far smaller than those that fill a
-   * real disk. Without this bound, the leader's write of a backlog would count as a stall.
-   */
+  /// A node bounds a write by its bytes, and these entries are far smaller than those that fill a
+  /// real disk. Without this bound, the leader's write of a backlog would count as a stall.
   static final int MAX_ENTRIES_PER_WRITE = 100;
 
   private final Simulation simulation;
@@ -34,7 +32,7 @@ final class SlowDisk {
     this.fsync = fsync;
   }
 
-  /** Returns the storage for one process. Its unfinished appends are lost when the process ends. */
+  /// Returns the storage for one process. Its unfinished appends are lost when the process ends.
   StorageProvider mount(ProcessLifetime process) {
     if (opened != null) {
       opened.close();

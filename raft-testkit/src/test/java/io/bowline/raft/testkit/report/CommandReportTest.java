@@ -34,7 +34,7 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests which failures of a plain state machine get a list of commands, and how it reads. */
+/// Tests which failures of a plain state machine get a list of commands, and how it reads.
 class CommandReportTest {
   private static final RunPlan PLAN =
       RunPlan.of(1)
@@ -99,13 +99,13 @@ class CommandReportTest {
     return catchThrowable(() -> RaftProperty.run(plan, service));
   }
 
-  /** Returns the lines that precede the suspect. */
+  /// Returns the lines that precede the suspect.
   private static List<String> head(Application<?, ?> service) {
     String report = failure(PLAN, service).getMessage();
     return report.lines().takeWhile(line -> !line.startsWith("suspect")).toList();
   }
 
-  /** Checks that the first seed that fails the check keeps the run's own message. */
+  /// Checks that the first seed that fails the check keeps the run's own message.
   private static void assertNoList(RunPlan plan, Application<?, ?> service, String check) {
     Throwable report =
         LongStream.rangeClosed(1, 10)

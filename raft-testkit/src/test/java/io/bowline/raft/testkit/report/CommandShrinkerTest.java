@@ -12,7 +12,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests the search against made-up bugs, in which each command is one character. */
+/// Tests the search against made-up bugs, in which each command is one character.
 class CommandShrinkerTest {
   private static final long MILLISECOND = 1_000_000;
   private static final long PAUSE = 1_234_567_891;

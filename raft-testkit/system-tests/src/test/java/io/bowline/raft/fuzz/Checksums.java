@@ -10,17 +10,15 @@ import java.util.HexFormat;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
-/**
- * Recomputes the checksums of mutated data, so that it reaches the code after them
- * (docs/design/formats.md). A checksum stays as it is if its range lies outside the data.
- */
+/// Recomputes the checksums of mutated data, so that it reaches the code after them
+/// (docs/design/formats.md). A checksum stays as it is if its range lies outside the data.
 final class Checksums {
-  /** Matches the start of each structure that has a checksum. */
+  /// Matches the start of each structure that has a checksum.
   static final Pattern MAGIC = Pattern.compile("BOW[A-Z]{4}1|BBLK|SEAL|BHB1|BARC|bowline rebuil");
 
   private Checksums() {}
 
-  /** Recomputes the checksums of the structure that {@code magic} started at offset {@code at}. */
+  /// Recomputes the checksums of the structure that `magic` started at offset `at`.
   static void recompute(byte[] file, String magic, int at) {
     ByteBuffer in = littleEndian(file, at, file.length - at);
     switch (magic) {
@@ -56,12 +54,12 @@ final class Checksums {
     }
   }
 
-  /** Recomputes a checksum that ends the file and covers all of it. */
+  /// Recomputes a checksum that ends the file and covers all of it.
   static void trailing(byte[] file) {
     following(littleEndian(file, 0, file.length), file.length - Integer.BYTES);
   }
 
-  /** Recomputes the checksums of log entries, and returns the checksum of their headers. */
+  /// Recomputes the checksums of log entries, and returns the checksum of their headers.
   static int frames(ByteBuffer in) {
     CRC32C headers = new CRC32C();
     while (in.limit() >= Frame.HEADER_BYTES) {
@@ -73,7 +71,7 @@ final class Checksums {
     return (int) headers.getValue();
   }
 
-  /** Visits the records of a shared log block. Those of kinds 0 and 1 hold log entries. */
+  /// Visits the records of a shared log block. Those of kinds 0 and 1 hold log entries.
   private static void records(ByteBuffer in) {
     while (in.limit() >= 24) {
       if (in.getInt(0) == 0 || in.getInt(0) == 1) {

@@ -9,9 +9,7 @@ import java.io.ByteArrayOutputStream;
 import java.util.HexFormat;
 import java.util.List;
 
-/**
- * Restores the input as a snapshot of {@code raft-rocksdb}, which must then write it back alike.
- */
+/// Restores the input as a snapshot of `raft-rocksdb`, which must then write it back alike.
 final class DatabaseSnapshotTarget implements FuzzTarget {
   private static final String TWO_ENTRIES =
       "42524b5300000001" + "000000037000610000000178" + "000000037000620000000179" + "ffffffff";

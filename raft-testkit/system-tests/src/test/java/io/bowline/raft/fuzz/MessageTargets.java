@@ -40,7 +40,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The targets for messages that arrive from the network. */
+/// The targets for messages that arrive from the network.
 final class MessageTargets {
   private static final NodeId N1 = NodeId.of("n1");
   private static final GroupId GROUP = GroupId.of("g");
@@ -48,7 +48,7 @@ final class MessageTargets {
 
   private MessageTargets() {}
 
-  /** Returns the recorded sample of each client message, or of each peer message. */
+  /// Returns the recorded sample of each client message, or of each peer message.
   private static List<byte[]> samples(boolean ofClients) throws IOException {
     Path file = Path.of("../../raft-grpc-transport/src/test/resources/golden/wire-2.txt");
     return new ArrayList<>(

@@ -2,7 +2,7 @@ package io.bowline.raft.fuzz;
 
 import io.bowline.raft.grpc.internal.tls.CredentialTarget;
 
-/** The families of parsers, and the entry points that Jazzer finds by name in its own process. */
+/// The families of parsers, and the entry points that Jazzer finds by name in its own process.
 public enum ParserFamily {
   PEER_PACKETS,
   CLIENT_MESSAGES,

@@ -15,10 +15,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Runs Jazzer on each family of parsers. Jazzer gets its own process, because its agent instruments
- * every class that a JVM loads, and because that process can have a small heap.
- */
+/// Runs Jazzer on each family of parsers. Jazzer gets its own process, because its agent
+/// instruments every class that a JVM loads, and because that process can have a small heap.
 @Tag("long")
 @Order(1) // It takes as long as the other concurrent tests together.
 class ParserFuzzTest {

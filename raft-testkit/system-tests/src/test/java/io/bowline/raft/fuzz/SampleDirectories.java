@@ -57,10 +57,8 @@ import java.util.function.Consumer;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 
-/**
- * Valid stored data of every format, and the ways in which nodes and offline commands read it. The
- * data comes from the golden archives, plus the files that are newer than those.
- */
+/// Valid stored data of every format, and the ways in which nodes and offline commands read it. The
+/// data comes from the golden archives, plus the files that are newer than those.
 final class SampleDirectories {
   private static final Path ARCHIVES =
       Path.of("../../raft-core/src/test/resources/golden/releases");
@@ -75,7 +73,7 @@ final class SampleDirectories {
 
   private final Map<String, byte[]> files = new TreeMap<>();
 
-  /** Where the legacy directories are on the real disk. Null until a migration needs them. */
+  /// Where the legacy directories are on the real disk. Null until a migration needs them.
   private Path legacyRoot;
 
   SampleDirectories() throws Exception {
@@ -95,7 +93,7 @@ final class SampleDirectories {
     addArchive();
   }
 
-  /** Archives the backup and some entries after it, in one sealed and one open segment. */
+  /// Archives the backup and some entries after it, in one sealed and one open segment.
   private void addArchive() throws IOException {
     Disk disk = diskWith("backup");
     SnapshotMeta meta = BackupFormat.verify(disk, ROOT.resolve("backup"));
@@ -140,7 +138,7 @@ final class SampleDirectories {
     return new Committed<>(id, applied, new AppliedEntries(entries, clock, 0));
   }
 
-  /** Copies the group directory, and replaces its newest snapshot by a metadata snapshot. */
+  /// Copies the group directory, and replaces its newest snapshot by a metadata snapshot.
   private void addSyncedGroup() throws IOException {
     extract("459a0d35.zip", "group/", "synced/");
     Disk disk = diskWith("synced");
@@ -161,12 +159,12 @@ final class SampleDirectories {
     }
   }
 
-  /** Returns the content of each file, by its relative path. */
+  /// Returns the content of each file, by its relative path.
   Map<String, byte[]> files() {
     return files;
   }
 
-  /** Reads the directory that holds the file, as if the file had this content. */
+  /// Reads the directory that holds the file, as if the file had this content.
   void readWith(String file, byte[] content) throws Exception {
     String name = file.split("/", 2)[0];
     if (name.equals("legacy")) {
@@ -204,7 +202,7 @@ final class SampleDirectories {
     return SimulatedDisk.standalone(new Prng(1)).process();
   }
 
-  /** Lists, verifies and restores an archive, and then lets an archiver repair and continue it. */
+  /// Lists, verifies and restores an archive, and then lets an archiver repair and continue it.
   private static void readArchive(Disk disk, Path path) throws Exception {
     List<Archive> found = Archive.find(disk, path);
     Archive archive = found.getFirst();
@@ -325,7 +323,7 @@ final class SampleDirectories {
         new SplittableRandom(1));
   }
 
-  /** A migration reads real files, and needs the directories of a majority. */
+  /// A migration reads real files, and needs the directories of a majority.
   private void migrate(String file, byte[] content) throws Exception {
     if (legacyRoot == null) {
       legacyRoot = Files.createTempDirectory("bowline");

@@ -15,10 +15,8 @@ import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Reads the input as a snapshot's client sessions, and as the records that a durable state machine
- * stores for them. In the second form, a length byte precedes each key and each value.
- */
+/// Reads the input as a snapshot's client sessions, and as the records that a durable state machine
+/// stores for them. In the second form, a length byte precedes each key and each value.
 final class SessionTarget implements FuzzTarget {
   @Override
   public List<byte[]> seeds() throws IOException {

@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Loads the input as a settings file. */
+/// Loads the input as a settings file.
 final class SettingsTarget implements FuzzTarget {
   private final Path file;
 

@@ -9,16 +9,14 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.regex.MatchResult;
 
-/**
- * Edits one structure of a valid directory, such as a header or a log block, recomputes its
- * checksums, and reads the directory.
- *
- * <p>The first byte of an input selects the structure. Each edit then has a two-byte offset, an
- * operation byte, and 1, 2, 4 or 8 new bytes. Fuzzing the files themselves would spend most
- * mutations on padding, or shift every field.
- */
+/// Edits one structure of a valid directory, such as a header or a log block, recomputes its
+/// checksums, and reads the directory.
+///
+/// The first byte of an input selects the structure. Each edit then has a two-byte offset, an
+/// operation byte, and 1, 2, 4 or 8 new bytes. Fuzzing the files themselves would spend most
+/// mutations on padding, or shift every field.
 final class StoredFileTarget implements FuzzTarget {
-  /** The operation that ends the file at the offset. The others give the number of new bytes. */
+  /// The operation that ends the file at the offset. The others give the number of new bytes.
   private static final byte TRUNCATE = (byte) 0xff;
 
   private static final int PAGE = 4096;
@@ -28,7 +26,7 @@ final class StoredFileTarget implements FuzzTarget {
   private final SampleDirectories directories = new SampleDirectories();
   private final List<Structure> structures = new ArrayList<>();
 
-  /** Fuzzes the files of {@link SampleDirectories} whose names match the regular expression. */
+  /// Fuzzes the files of [SampleDirectories] whose names match the regular expression.
   StoredFileTarget(String names) throws Exception {
     directories
         .files()

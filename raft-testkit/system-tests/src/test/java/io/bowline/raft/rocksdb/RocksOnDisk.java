@@ -4,11 +4,11 @@ import io.bowline.raft.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Opens a database whose free space a test controls, which otherwise needs a mounted volume. */
+/// Opens a database whose free space a test controls, which otherwise needs a mounted volume.
 public final class RocksOnDisk {
   private RocksOnDisk() {}
 
-  /** RocksDB writes its files itself, so {@code disk} only reports the free space. */
+  /// RocksDB writes its files itself, so `disk` only reports the free space.
   public static <C, R> RocksStateMachine<C, R> open(
       Path directory, RocksApplication<C, R> application, long memoryBytes, Disk disk)
       throws IOException {

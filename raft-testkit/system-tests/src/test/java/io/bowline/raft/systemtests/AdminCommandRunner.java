@@ -5,18 +5,16 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.locks.LockSupport;
 
-/** Runs membership commands on the current leader's admin console, retrying across elections. */
+/// Runs membership commands on the current leader's admin console, retrying across elections.
 final class AdminCommandRunner {
   private static final long RETRY_DELAY_NANOS = 20_000_000;
 
   private AdminCommandRunner() {}
 
-  /**
-   * Runs a console command and returns the reply, which starts with {@code done}.
-   *
-   * @throws IOException if the command is rejected permanently or times out; the message includes
-   *     the last reply
-   */
+  /// Runs a console command and returns the reply, which starts with `done`.
+  ///
+  /// @throws IOException if the command is rejected permanently or times out; the message includes
+  ///   the last reply
   static String runOnLeader(ProcessCluster cluster, String line, Duration timeout)
       throws IOException {
     long deadline = System.nanoTime() + timeout.toNanos();

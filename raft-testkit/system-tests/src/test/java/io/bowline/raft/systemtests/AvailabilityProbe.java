@@ -9,7 +9,7 @@ import io.bowline.raft.model.Outcome;
 import java.time.Duration;
 import java.util.List;
 
-/** Measures availability by submitting a small write every 10 ms without waiting for replies. */
+/// Measures availability by submitting a small write every 10 ms without waiting for replies.
 final class AvailabilityProbe implements AutoCloseable {
   static final String COUNTER = "probe";
 

@@ -12,16 +12,14 @@ import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Runs the {@code bowline} command. */
+/// Runs the `bowline` command.
 final class BowlineCli {
   record Result(int exitCode, String output) {}
 
   private BowlineCli() {}
 
-  /**
-   * Runs a command in this JVM, because a new one can use up the command's timeouts while it loads
-   * its classes on a busy machine.
-   */
+  /// Runs a command in this JVM, because a new one can use up the command's timeouts while it loads
+  /// its classes on a busy machine.
   static Result run(String... arguments) {
     PrintStream console = System.out;
     ByteArrayOutputStream output = new ByteArrayOutputStream();
@@ -34,7 +32,7 @@ final class BowlineCli {
     }
   }
 
-  /** Runs a command that must succeed, and prints and returns its output. */
+  /// Runs a command that must succeed, and prints and returns its output.
   static String bowline(String... arguments) {
     Result result = run(arguments);
     System.out.print(result.output());
@@ -42,7 +40,7 @@ final class BowlineCli {
     return result.output();
   }
 
-  /** Starts a command in a process of its own, which the caller must kill. */
+  /// Starts a command in a process of its own, which the caller must kill.
   static NodeProcess start(List<String> arguments, Path log) throws IOException {
     List<String> flags = List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx64m");
     return NodeProcess.start(

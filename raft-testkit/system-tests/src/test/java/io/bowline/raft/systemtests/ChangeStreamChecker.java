@@ -17,27 +17,23 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/**
- * Checks one group of the metadata service against the changes that a watch of all keys delivers.
- * Every put must have a unique value, and keys must be deleted only by their TTLs.
- *
- * <ul>
- *   <li>Watches: revisions have no gap, and a watch of {@link #WATCHED_DIRECTORY} delivers exactly
- *       the changes in that directory.
- *   <li>Exactly once: an acknowledged put appears once, at the revision of its reply. A put with an
- *       unknown outcome appears at most once, and any other never.
- *   <li>Timers: a key expires only if its last put had a TTL, once, and not before that TTL has
- *       passed since the put was submitted.
- *   <li>State: a listing equals the result of the changes up to its revision.
- * </ul>
- *
- * <p>A violation throws {@link AssertionError}. The checker forgets a put once it has both its
- * outcome and its change, so only unknown outcomes accumulate. Thread-safe.
- */
+/// Checks one group of the metadata service against the changes that a watch of all keys delivers.
+/// Every put must have a unique value, and keys must be deleted only by their TTLs.
+///
+/// - Watches: revisions have no gap, and a watch of [#WATCHED_DIRECTORY] delivers exactly the
+///   changes in that directory.
+/// - Exactly once: an acknowledged put appears once, at the revision of its reply. A put with an
+///   unknown outcome appears at most once, and any other never.
+/// - Timers: a key expires only if its last put had a TTL, once, and not before that TTL has passed
+///   since the put was submitted.
+/// - State: a listing equals the result of the changes up to its revision.
+///
+/// A violation throws [AssertionError]. The checker forgets a put once it has both its outcome and
+/// its change, so only unknown outcomes accumulate. Thread-safe.
 final class ChangeStreamChecker {
   static final String WATCHED_DIRECTORY = "leases/";
 
-  /** Replicated time stops during faults, so this is longer than a fault and its recovery. */
+  /// Replicated time stops during faults, so this is longer than a fault and its recovery.
   static final Duration MAX_TIMER_DELAY = Duration.ofMinutes(5);
 
   private static final int PAGE_SIZE = 100;
@@ -47,7 +43,7 @@ final class ChangeStreamChecker {
     final long submittedNanos;
     boolean isUnknown;
 
-    /** The revision at which the watch delivered the put, or 0. */
+    /// The revision at which the watch delivered the put, or 0.
     long watchedAt;
 
     Write(Put put, long submittedNanos) {
@@ -59,7 +55,7 @@ final class ChangeStreamChecker {
   private final LongSupplier nanoClock;
   private final Consumer<String> counter;
 
-  /** The puts that the watch may still deliver or whose outcome is missing, by value. */
+  /// The puts that the watch may still deliver or whose outcome is missing, by value.
   private final Map<String, Write> writes = new HashMap<>();
 
   // Replies that are ahead of the watch, by revision.
@@ -76,13 +72,13 @@ final class ChangeStreamChecker {
   private final Deque<Version> seenInDirectory = new ArrayDeque<>();
   private long expiries;
 
-  /** The counter receives the name of each check that passes. */
+  /// The counter receives the name of each check that passes.
   ChangeStreamChecker(LongSupplier nanoClock, Consumer<String> counter) {
     this.nanoClock = nanoClock;
     this.counter = counter;
   }
 
-  /** Call this before submitting the put. */
+  /// Call this before submitting the put.
   synchronized void onSubmit(Put put) {
     writes.put(put.value(), new Write(put, nanoClock.getAsLong()));
   }
@@ -128,7 +124,7 @@ final class ChangeStreamChecker {
     counter.accept("acknowledged puts seen exactly once");
   }
 
-  /** Takes the next change from the watch of all keys. */
+  /// Takes the next change from the watch of all keys.
   synchronized void onChange(Version change) {
     require(change.revision() == revision + 1, "watches: %s follows revision %d", change, revision);
     revision++;
@@ -181,7 +177,7 @@ final class ChangeStreamChecker {
     counter.accept("timers fired once and not early");
   }
 
-  /** Takes the next change from the watch of {@link #WATCHED_DIRECTORY}. */
+  /// Takes the next change from the watch of [#WATCHED_DIRECTORY].
   synchronized void onDirectoryChange(Version change) {
     seenInDirectory.add(change);
     compareWatches();
@@ -196,7 +192,7 @@ final class ChangeStreamChecker {
     }
   }
 
-  /** Takes the first page of all keys. Ignores it if the watch has passed its revision. */
+  /// Takes the first page of all keys. Ignores it if the watch has passed its revision.
   synchronized void onListing(Listing listing) {
     if (listing.revision() > revision) {
       listings.put(listing.revision(), listing);
@@ -221,13 +217,13 @@ final class ChangeStreamChecker {
             (now - deadline) / 1_000_000_000));
   }
 
-  /** Returns whether both watches have delivered all changes up to this revision. */
+  /// Returns whether both watches have delivered all changes up to this revision.
   synchronized boolean hasWatched(long target) {
     return revision >= target
         && (expectedInDirectory.isEmpty() || expectedInDirectory.element().revision() > target);
   }
 
-  /** Returns whether every acknowledged put has been watched, and every timer has fired. */
+  /// Returns whether every acknowledged put has been watched, and every timer has fired.
   synchronized boolean isDrained() {
     return acknowledged.isEmpty() && deadlines.isEmpty();
   }

@@ -19,41 +19,33 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/**
- * Performs a series of membership changes on real processes under open-loop load, and prints the
- * longest gap between acknowledgements for each. Clients are given only the three initial
- * addresses.
- *
- * <p>Needs an otherwise idle machine. {@code -Dbowline.rate} sets the writes per second.
- */
+/// Performs a series of membership changes on real processes under open-loop load, and prints the
+/// longest gap between acknowledgements for each. Clients are given only the three initial
+/// addresses.
+///
+/// Needs an otherwise idle machine. `-Dbowline.rate` sets the writes per second.
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Isolated
 class ChangesUnderLoadTest {
-  /**
-   * Writes per second. The default leaves spare capacity when the nodes, without C2, and the
-   * clients share two cores. A new member could not catch up otherwise.
-   */
+  /// Writes per second. The default leaves spare capacity when the nodes, without C2, and the
+  /// clients share two cores. A new member could not catch up otherwise.
   private static final int RATE = Integer.getInteger("bowline.rate", 4_000);
 
   private static final Duration MAX_GAP_SAME_LEADER = Duration.ofMillis(100);
   private static final Duration MAX_GAP_LEADER_CHANGE =
       ChaosCluster.ELECTION_TIMEOUT.multipliedBy(2);
 
-  /** How long measurement continues after an operation, to include its delayed effects. */
+  /// How long measurement continues after an operation, to include its delayed effects.
   private static final Duration SETTLE_TIME = Duration.ofSeconds(3);
 
-  /**
-   * How long a virtual machine may take to return a killed node's memory to its host. Linux starts
-   * after two seconds, and each pass can stall every fsync on the machine for 200 ms.
-   */
+  /// How long a virtual machine may take to return a killed node's memory to its host. Linux starts
+  /// after two seconds, and each pass can stall every fsync on the machine for 200 ms.
   private static final Duration MEMORY_RETURN_TIME = Duration.ofSeconds(9);
 
-  /**
-   * JVM flags that keep pauses out of the measurement. C2 is disabled because it would occupy two
-   * cores for a minute. The heap is sized to avoid full GCs, and pre-touched because first-touch
-   * page faults can cost 50 ms per megabyte in a VM.
-   */
+  /// JVM flags that keep pauses out of the measurement. C2 is disabled because it would occupy two
+  /// cores for a minute. The heap is sized to avoid full GCs, and pre-touched because first-touch
+  /// page faults can cost 50 ms per megabyte in a VM.
   private static final List<String> FLAGS =
       List.of(
           System.getProperty(
@@ -114,7 +106,7 @@ class ChangesUnderLoadTest {
     assertThat(exceededLimits).as("acknowledgement gaps that exceed their limit").isEmpty();
   }
 
-  /** Ramps up the load so that the JIT compiles the hot paths of the clients and initial nodes. */
+  /// Ramps up the load so that the JIT compiles the hot paths of the clients and initial nodes.
   private void warmUp() {
     load.connect();
     load.driver.rampUp(RATE, Duration.ofSeconds(20));
@@ -174,11 +166,9 @@ class ChangesUnderLoadTest {
         });
   }
 
-  /**
-   * Adds a learner to the three voters, then pauses the learner and one voter. Writes must
-   * continue. They would stall if the learner counted towards the quorum, because two of four is
-   * not a majority.
-   */
+  /// Adds a learner to the three voters, then pauses the learner and one voter. Writes must
+  /// continue. They would stall if the learner counted towards the quorum, because two of four is
+  /// not a majority.
   private int addAReadReplica() throws IOException {
     int replica = startNew();
     measure(
@@ -201,10 +191,8 @@ class ChangesUnderLoadTest {
     return replica;
   }
 
-  /**
-   * Replaces all three voters with new nodes, the leader last. This is the hardest order for the
-   * clients: no redirect has told them a new node's address before the last old node leaves.
-   */
+  /// Replaces all three voters with new nodes, the leader last. This is the hardest order for the
+  /// clients: no redirect has told them a new node's address before the last old node leaves.
   private void replaceAllThree() throws IOException {
     int leader = cluster.leader();
     List<Integer> old = voters.stream().sorted(Comparator.comparing(n -> n == leader)).toList();
@@ -231,10 +219,8 @@ class ChangesUnderLoadTest {
     }
   }
 
-  /**
-   * Kills a node. The first second counts towards the next step. The {@link #MEMORY_RETURN_TIME}
-   * after it may have gaps up to {@link #MAX_GAP_LEADER_CHANGE}.
-   */
+  /// Kills a node. The first second counts towards the next step. The [#MEMORY_RETURN_TIME] after
+  /// it may have gaps up to [#MAX_GAP_LEADER_CHANGE].
   private void kill(int node) {
     cluster.nodes.process(node).kill();
     load.runFor(Duration.ofSeconds(1));
@@ -261,15 +247,13 @@ class ChangesUnderLoadTest {
     return nextUnusedNode++;
   }
 
-  /**
-   * Starts a new node while limiting how much it slows the others, because in production it would
-   * have its own CPUs. Any gap in acknowledgements during its JVM startup is reported separately.
-   * When the test runs as root, the node also has the lowest CPU priority until its membership
-   * change completes.
-   *
-   * <p>The voters take a snapshot first. The first node to be added still receives the whole log,
-   * but later nodes may not need to.
-   */
+  /// Starts a new node while limiting how much it slows the others, because in production it would
+  /// have its own CPUs. Any gap in acknowledgements during its JVM startup is reported separately.
+  /// When the test runs as root, the node also has the lowest CPU priority until its membership
+  /// change completes.
+  ///
+  /// The voters take a snapshot first. The first node to be added still receives the whole log, but
+  /// later nodes may not need to.
   private void start(int node) throws IOException {
     for (int voter : voters) {
       cluster.nodes.process(voter).ask("snapshot", ReconfigurableCluster.TIMEOUT);
@@ -283,10 +267,8 @@ class ChangesUnderLoadTest {
     startGap = Long.toString(load.takeGap().toMillis());
   }
 
-  /**
-   * Runs one step of the test, and prints the longest time without an acknowledgement since the
-   * previous step. Time during which a new node's JVM starts is excluded.
-   */
+  /// Runs one step of the test, and prints the longest time without an acknowledgement since the
+  /// previous step. Time during which a new node's JVM starts is excluded.
   private void measure(String description, Duration bound, Step step) throws IOException {
     long begin = System.nanoTime();
     long before = load.driver.acknowledged.sum();

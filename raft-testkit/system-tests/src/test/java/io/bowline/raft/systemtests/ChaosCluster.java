@@ -21,11 +21,11 @@ import java.util.function.LongUnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Node processes on a network that tests can partition: by default, three {@link ChaosNode}s. */
+/// Node processes on a network that tests can partition: by default, three [ChaosNode]s.
 final class ChaosCluster implements AutoCloseable {
   static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  /** The default election timeout of {@code RaftConfig}. Failover limits are multiples of it. */
+  /// The default election timeout of `RaftConfig`. Failover limits are multiples of it.
   static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
 
   static final int SIZE = 3;
@@ -42,48 +42,39 @@ final class ChaosCluster implements AutoCloseable {
   final ProcessCluster nodes;
   final Network network;
 
-  /** Extra or overriding options by node number, evaluated each time a node starts. */
+  /// Extra or overriding options by node number, evaluated each time a node starts.
   private final IntFunction<List<String>> options;
 
-  /** Options for all nodes that start from now on. They override {@link #options}. */
+  /// Options for all nodes that start from now on. They override [#options].
   private volatile List<String> laterOptions = List.of();
 
-  /**
-   * Starts a fresh cluster on loopback, in which nodes connect to each other through
-   * fault-injecting proxies.
-   */
+  /// Starts a fresh cluster on loopback, in which nodes connect to each other through
+  /// fault-injecting proxies.
   ChaosCluster(String name, String disk) throws IOException {
     this(name, disk, new ProxyNetwork(SIZE));
   }
 
-  /**
-   * Starts a fresh cluster and waits for it to converge.
-   *
-   * @param name the test's directory under {@code target/chaos}
-   * @param disk {@code real}, {@code recording} ({@link FsyncRecordingDisk}) or {@code losing}
-   *     ({@link PowerLossDisk})
-   * @param network the network, which is closed with the cluster
-   */
+  /// Starts a fresh cluster and waits for it to converge.
+  ///
+  /// @param name the test's directory under `target/chaos`
+  /// @param disk `real`, `recording` ([FsyncRecordingDisk]) or `losing` ([PowerLossDisk])
+  /// @param network the network, which is closed with the cluster
   ChaosCluster(String name, String disk, Network network) throws IOException {
     this(name, disk, network, _ -> List.of());
     nodes.startAll();
     awaitConverged();
   }
 
-  /**
-   * Creates a cluster without starting it. Each option is a JVM flag or a {@code name=value} node
-   * argument. The argument maxOpenFiles limits the process's file descriptors, and priority=idle
-   * lets it run only on a CPU that no other process wants.
-   */
+  /// Creates a cluster without starting it. Each option is a JVM flag or a `name=value` node
+  /// argument. The argument maxOpenFiles limits the process's file descriptors, and priority=idle
+  /// lets it run only on a CPU that no other process wants.
   ChaosCluster(String name, String disk, Network network, IntFunction<List<String>> options)
       throws IOException {
     this(name, ChaosNode.class, disk, network, options);
   }
 
-  /**
-   * Creates a cluster of another main class, with one node for each address of the network. The
-   * methods that read a node's status work only with {@link ChaosNode}.
-   */
+  /// Creates a cluster of another main class, with one node for each address of the network. The
+  /// methods that read a node's status work only with [ChaosNode].
   ChaosCluster(
       String name, Class<?> main, String disk, Network network, IntFunction<List<String>> options)
       throws IOException {
@@ -98,17 +89,15 @@ final class ChaosCluster implements AutoCloseable {
             (cluster, number) -> network.wrapCommand(number, command(cluster, number, main, disk)));
   }
 
-  /**
-   * Creates a cluster for load tests, without starting it. Its nodes run a {@link
-   * ThrottledStateMachine}, and bootstrap if their data directory is empty.
-   */
+  /// Creates a cluster for load tests, without starting it. Its nodes run a
+  /// [ThrottledStateMachine], and bootstrap if their data directory is empty.
   static ChaosCluster throttled(String name, String... options) throws IOException {
     List<String> all = new ArrayList<>(List.of("apply=go", "start=either"));
     all.addAll(List.of(options));
     return new ChaosCluster(name, "real", new ProxyNetwork(SIZE), _ -> all);
   }
 
-  /** Overrides options for the nodes that start after this call. */
+  /// Overrides options for the nodes that start after this call.
   void overrideOptions(String... overrides) {
     laterOptions = List.of(overrides);
   }
@@ -142,25 +131,23 @@ final class ChaosCluster implements AutoCloseable {
     return command;
   }
 
-  /** Starts all nodes, waits for a leader and returns its number. */
+  /// Starts all nodes, waits for a leader and returns its number.
   int startAll() throws IOException {
     nodes.startAll();
     return awaitLeader();
   }
 
-  /**
-   * Waits until the cluster can tolerate the loss of any node. All nodes must have the same term,
-   * and have applied what the most advanced one had during the wait. The membership must also
-   * record the ID of every node's data directory (its incarnation), because a node does not count
-   * towards a quorum before that.
-   */
+  /// Waits until the cluster can tolerate the loss of any node. All nodes must have the same term,
+  /// and have applied what the most advanced one had during the wait. The membership must also
+  /// record the ID of every node's data directory (its incarnation), because a node does not count
+  /// towards a quorum before that.
   void awaitConverged() {
     nodes.awaitLeader(TIMEOUT);
     AtomicLong target = new AtomicLong(Long.MAX_VALUE);
     await().atMost(TIMEOUT).until(() -> isConverged(target));
   }
 
-  /** The first poll that finds all nodes in one term sets the index that all must apply. */
+  /// The first poll that finds all nodes in one term sets the index that all must apply.
   private boolean isConverged(AtomicLong target) {
     Set<Long> terms = new HashSet<>();
     LongSummaryStatistics applied = new LongSummaryStatistics();
@@ -176,10 +163,8 @@ final class ChaosCluster implements AutoCloseable {
         && applied.getMin() >= target.accumulateAndGet(applied.getMax(), Math::min);
   }
 
-  /**
-   * Waits until the node is a follower that has applied what the leader had at the start. Under
-   * load, a follower is rarely level with the leader. Returns the time taken.
-   */
+  /// Waits until the node is a follower that has applied what the leader had at the start. Under
+  /// load, a follower is rarely level with the leader. Returns the time taken.
   Duration awaitCaughtUp(int node, Duration timeout) {
     long begin = System.nanoTime();
     AtomicLong target = new AtomicLong(Long.MAX_VALUE);
@@ -194,9 +179,7 @@ final class ChaosCluster implements AutoCloseable {
     return followsLeader(node, LongUnaryOperator.identity());
   }
 
-  /**
-   * {@code target} maps the leader's applied index to the index that the node must have applied.
-   */
+  /// `target` maps the leader's applied index to the index that the node must have applied.
   private boolean followsLeader(int node, LongUnaryOperator target) {
     int leader = nodes.leader().orElse(node);
     Optional<Report> nodeReport = nodes.report(node);
@@ -210,13 +193,13 @@ final class ChaosCluster implements AutoCloseable {
             >= target.applyAsLong(leaderReport.get().number("applied"));
   }
 
-  /** Asserts that the node remains the leader for the given time. */
+  /// Asserts that the node remains the leader for the given time.
   void assertLeads(int node, Duration span) {
     FaultDuration.assertThroughout(
         span, () -> assertThat(report(node).text("role")).isEqualTo("LEADER"));
   }
 
-  /** Returns a follower other than the given node. Pass -1 for any follower. */
+  /// Returns a follower other than the given node. Pass -1 for any follower.
   int followerOtherThan(int other) {
     int leader = awaitLeader();
     return IntStream.range(0, SIZE)
@@ -229,7 +212,7 @@ final class ChaosCluster implements AutoCloseable {
     return nodes.awaitLeader(TIMEOUT);
   }
 
-  /** Sends a control command to the node and returns its status. */
+  /// Sends a control command to the node and returns its status.
   Report send(int node, String request) {
     return Report.parse(
         nodes
@@ -243,7 +226,7 @@ final class ChaosCluster implements AutoCloseable {
     return send(node, "status");
   }
 
-  /** Waits until a throttled node has applied at least the given number of commands. */
+  /// Waits until a throttled node has applied at least the given number of commands.
   void awaitCommands(int node, long commands) {
     await()
         .atMost(TIMEOUT)
@@ -251,7 +234,7 @@ final class ChaosCluster implements AutoCloseable {
         .until(() -> report(node).number("commands") >= commands);
   }
 
-  /** Returns the node's heap usage in bytes after a full GC. */
+  /// Returns the node's heap usage in bytes after a full GC.
   long liveHeapBytes(int node) {
     return send(node, "gc").number("heap");
   }

@@ -10,20 +10,18 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicReference;
 
-/**
- * Collects the counts and the first failure of a chaos run, and provides its waits. A failure on
- * any thread interrupts the thread that created the monitor, so that the run ends at once.
- * Thread-safe.
- */
+/// Collects the counts and the first failure of a chaos run, and provides its waits. A failure on
+/// any thread interrupts the thread that created the monitor, so that the run ends at once.
+/// Thread-safe.
 final class ChaosMonitor {
-  /** Limits every wait. It is far above the expected times, because the machine may be busy. */
+  /// Limits every wait. It is far above the expected times, because the machine may be busy.
   static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   private static final long POLL_MILLIS = 250;
 
-  /** A condition to wait for. It may also take a step towards that condition. */
+  /// A condition to wait for. It may also take a step towards that condition.
   interface Condition {
-    /** Returns why the condition does not hold, or empty if it does. */
+    /// Returns why the condition does not hold, or empty if it does.
     Optional<String> obstacle() throws IOException, InterruptedException;
   }
 
@@ -46,7 +44,7 @@ final class ChaosMonitor {
     return Optional.ofNullable(failure.get());
   }
 
-  /** Polls the condition until it holds. Throws {@link AssertionError} after {@link #TIMEOUT}. */
+  /// Polls the condition until it holds. Throws [AssertionError] after [#TIMEOUT].
   void await(String goal, Condition condition) throws IOException, InterruptedException {
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
     for (var obstacle = condition.obstacle();
@@ -80,7 +78,7 @@ final class ChaosMonitor {
     return Duration.ofNanos(System.nanoTime() - startNanos);
   }
 
-  /** Prints a line of progress, with the time of day as in the hosts' logs. */
+  /// Prints a line of progress, with the time of day as in the hosts' logs.
   void print(String text) {
     System.out.printf(
         "%tT %5d s  %s%n", LocalTime.now(ZoneId.systemDefault()), elapsed().toSeconds(), text);

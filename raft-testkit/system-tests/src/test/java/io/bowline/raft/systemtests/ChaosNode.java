@@ -38,22 +38,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Main class of a counter node whose disk and transport are wrapped for fault injection.
- *
- * <p>It takes the {@link NodeArguments}, routes (the proxy address of each peer), disk and start
- * ({@code first} to bootstrap, {@code later} to resume, or {@code either}). Optional arguments are
- * heartbeat, election and timeout (milliseconds), segment (bytes), snapshots (log bytes between
- * snapshots), speed (snapshot bytes per second) and padding (bytes added to each snapshot).
- *
- * <p>The argument apply sets the node up for load tests. It then runs a {@link
- * ThrottledStateMachine} in the given mode, takes no snapshots, and connects to its peers directly.
- */
+/// Main class of a counter node whose disk and transport are wrapped for fault injection.
+///
+/// It takes the [NodeArguments], routes (the proxy address of each peer), disk and start (`first`
+/// to bootstrap, `later` to resume, or `either`). Optional arguments are heartbeat, election and
+/// timeout (milliseconds), segment (bytes), snapshots (log bytes between snapshots), speed
+/// (snapshot bytes per second) and padding (bytes added to each snapshot).
+///
+/// The argument apply sets the node up for load tests. It then runs a [ThrottledStateMachine] in
+/// the given mode, takes no snapshots, and connects to its peers directly.
 final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottable, RaftListener {
-  /**
-   * The name of a special counter. The first time that it is incremented in a cluster, the leader
-   * crashes after applying the command and before replying.
-   */
+  /// The name of a special counter. The first time that it is incremented in a cluster, the leader
+  /// crashes after applying the command and before replying.
   static final String CRASH_TRIGGER = "last-word";
 
   private final Counters counters = new Counters();
@@ -66,7 +62,7 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
   private volatile boolean serves;
   private volatile String haltReason = "";
 
-  /** The commands that {@link #throttled} had applied when the node first served, or -1. */
+  /// The commands that [#throttled] had applied when the node first served, or -1.
   private volatile long commandsWhenServing = -1;
 
   private volatile long servingMillis = -1;
@@ -141,7 +137,7 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
     return config.build();
   }
 
-  /** Runs the command in the request's first word, and returns the node's status. */
+  /// Runs the command in the request's first word, and returns the node's status.
   private String handleRequest(
       String request, RaftNode<Command, List<Count>> node, StressLoadGenerator load) {
     Report values = Report.parse(request);
@@ -244,7 +240,7 @@ final class ChaosNode implements StateMachine<Command, List<Count>>, Snapshottab
     };
   }
 
-  /** Parses {@code n1=host:port,n2=host:port}. */
+  /// Parses `n1=host:port,n2=host:port`.
   static Map<NodeId, String> addresses(String text) {
     Map<NodeId, String> addresses = new TreeMap<>();
     Report.of(List.of(text.split(",", -1)))

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Flips bits in the RocksDB files of running {@link DatabaseHost} processes. */
+/// Flips bits in the RocksDB files of running [DatabaseHost] processes.
 @Tag("long")
 @Timeout(600)
 class CorruptDatabaseTest {
@@ -92,7 +92,7 @@ class CorruptDatabaseTest {
         .isEqualTo(++visits);
   }
 
-  /** Writes and reads until {@link #stopLoad}, which throws if any call has failed. */
+  /// Writes and reads until [#stopLoad], which throws if any call has failed.
   private void startLoad() {
     isLoaded = true;
     load =
@@ -128,7 +128,7 @@ class CorruptDatabaseTest {
             () -> restores(node) > restoresBefore && cluster.report(node).number("failures") == 0);
   }
 
-  /** Hashing also reads every block, so it fails on a database that is still corrupt. */
+  /// Hashing also reads every block, so it fails on a database that is still corrupt.
   private void awaitEqualStates() {
     await()
         .atMost(TIMEOUT)
@@ -136,7 +136,7 @@ class CorruptDatabaseTest {
     nodes().forEach(node -> assertThat(cluster.report(node).text("halted")).isEqualTo("false"));
   }
 
-  /** Returns the node's table files of at least this size, oldest first. */
+  /// Returns the node's table files of at least this size, oldest first.
   private List<File> tableFiles(int node, long minBytes) {
     return Stream.of(DatabaseHost.database(cluster.nodes.data(node)).toFile().listFiles())
         .filter(file -> file.getName().endsWith(".sst") && file.length() >= minBytes)
@@ -144,7 +144,7 @@ class CorruptDatabaseTest {
         .toList();
   }
 
-  /** Waits until RocksDB has stopped rewriting those files. */
+  /// Waits until RocksDB has stopped rewriting those files.
   private List<File> settledTableFiles(int node, long minBytes) {
     AtomicReference<List<File>> seen = new AtomicReference<>(List.of());
     await()

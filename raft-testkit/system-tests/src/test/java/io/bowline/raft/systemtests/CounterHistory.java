@@ -15,30 +15,28 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * Records the calls and results that a test's clients observe, for linearizability checking.
- * Thread-safe.
- */
+/// Records the calls and results that a test's clients observe, for linearizability checking.
+/// Thread-safe.
 final class CounterHistory {
   private final HistoryRecorder<Call, String> recorder = new HistoryRecorder<>();
   private final AtomicInteger clients = new AtomicInteger();
 
-  /** Allocates a client ID. */
+  /// Allocates a client ID.
   int newClientId() {
     return clients.incrementAndGet();
   }
 
-  /** Records the start of an increment. Call it before sending the request. */
+  /// Records the start of an increment. Call it before sending the request.
   PendingCall beginAdd(int client, String name, long amount) {
     return new PendingCall(recorder.invoked(client, Call.on(name, "add", Long.toString(amount))));
   }
 
-  /** Records the start of a read. Call it before sending the request. */
+  /// Records the start of a read. Call it before sending the request.
   PendingCall beginGet(int client, String name) {
     return new PendingCall(recorder.invoked(client, Call.on(name, "get")));
   }
 
-  /** A call in progress. Its outcome counts as unknown until a result is recorded. */
+  /// A call in progress. Its outcome counts as unknown until a result is recorded.
   record PendingCall(HistoryRecorder<Call, String>.Asked call) {
     void returned(long value) {
       call.returned(Long.toString(value));
@@ -64,7 +62,7 @@ final class CounterHistory {
     }
   }
 
-  /** Asserts that the history is linearizable, and saves it to a file if it is not. */
+  /// Asserts that the history is linearizable, and saves it to a file if it is not.
   void assertLinearizable(String test) {
     List<Operation<Call, String>> history = recorder.history();
     long begin = System.nanoTime();

@@ -13,12 +13,12 @@ import java.nio.LongBuffer;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 
-/** Enlarges counter snapshots with a pseudo-random prefix, which is verified on restore. */
+/// Enlarges counter snapshots with a pseudo-random prefix, which is verified on restore.
 record CountersWithPaddedSnapshots(Counters counters, long paddingBytes) implements Snapshottable {
   private static final int CHUNK_BYTES = 64 << 10;
   private static final int BLOCK_WORDS = 128;
 
-  /** Like {@link SplittableRandom#nextBytes}, which takes too much of the nodes' shared CPU. */
+  /// Like [SplittableRandom#nextBytes], which takes too much of the nodes' shared CPU.
   private static void fill(byte[] chunk, SplittableRandom random) {
     LongBuffer words = ByteBuffer.wrap(chunk).order(ByteOrder.LITTLE_ENDIAN).asLongBuffer();
     long[] block = new long[BLOCK_WORDS];

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Runs {@code bowline disaster} with a child JVM that reads a custom {@link DurableState}. */
+/// Runs `bowline disaster` with a child JVM that reads a custom [DurableState].
 @Isolated
 @Tag("slow")
 class CustomDatabaseDisasterTest {
@@ -45,7 +45,7 @@ class CustomDatabaseDisasterTest {
 
   @TempDir Path temp;
 
-  /** Appends each command to a text, in a properties file that every open rewrites. */
+  /// Appends each command to a text, in a properties file that every open rewrites.
   static final class Notes implements StateMachine<String, String>, DurableState {
     private static final String TEXT = "text";
     private static final HexFormat HEX = HexFormat.of();

@@ -34,23 +34,21 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
-/**
- * Main class of a node with a RocksDB database that is larger than its cache, and that may heal
- * from its peers. It takes the {@link NodeArguments}, and {@code scrub}, the scrubber's rate in
- * bytes per second.
- */
+/// Main class of a node with a RocksDB database that is larger than its cache, and that may heal
+/// from its peers. It takes the [NodeArguments], and `scrub`, the scrubber's rate in bytes per
+/// second.
 final class DatabaseHost implements RaftListener {
   static final GroupId GROUP = GroupId.of("archive");
   static final int DOCUMENT_BYTES = 32 << 10;
 
-  /** Stores a document that does not compress under the given key, and returns its size. */
+  /// Stores a document that does not compress under the given key, and returns its size.
   static final CommandType<Long, Long> PUT = CommandType.of("put", Codec.int64(), Codec.int64());
 
-  /** Counts a visit, and returns the total. The request only makes the log entry larger. */
+  /// Counts a visit, and returns the total. The request only makes the log entry larger.
   static final CommandType<String, Long> VISIT =
       CommandType.of("visit", Codec.utf8(), Codec.int64());
 
-  /** Returns the size of a document. */
+  /// Returns the size of a document.
   static final QueryType<Long, Long> SIZE = QueryType.of("size", Codec.int64(), Codec.int64());
 
   private static final Table<Long, byte[]> DOCUMENTS =
@@ -101,7 +99,7 @@ final class DatabaseHost implements RaftListener {
     }
   }
 
-  /** Reads again if the node begins to install a snapshot, which closes the read's view. */
+  /// Reads again if the node begins to install a snapshot, which closes the read's view.
   static long stateHash(Supplier<RocksStateMachine<?, ?>> state) {
     return await()
         .dontCatchUncaughtExceptions()

@@ -62,7 +62,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs hosts in this JVM whose RocksDB cannot open, or must be opened again. */
+/// Runs hosts in this JVM whose RocksDB cannot open, or must be opened again.
 @Timeout(180)
 @Isolated("lowers the limit on open files")
 class DatabaseReopeningTest {
@@ -81,7 +81,7 @@ class DatabaseReopeningTest {
   private long count;
   private boolean usesHostDirectory;
 
-  /** Counts commands. Each command is the number of bytes to store besides. */
+  /// Counts commands. Each command is the number of bytes to store besides.
   private final class Replica implements RocksApplication<String, Long>, RaftListener {
     final NodeId id;
     final String address;
@@ -218,7 +218,7 @@ class DatabaseReopeningTest {
     return replicas.stream().filter(replica -> !replica.id.equals(leader)).toList();
   }
 
-  /** Returns the database's data and metadata. RocksDB starts a new LOG even if it cannot open. */
+  /// Returns the database's data and metadata. RocksDB starts a new LOG even if it cannot open.
   private static Map<Path, ByteBuffer> files(Replica replica) throws IOException {
     Map<Path, ByteBuffer> contents = new TreeMap<>();
     try (Stream<Path> files = Files.list(replica.database())) {
@@ -231,7 +231,7 @@ class DatabaseReopeningTest {
     return contents;
   }
 
-  /** Stops the replica, and flips a bit near the end of its newest file with such a name. */
+  /// Stops the replica, and flips a bit near the end of its newest file with such a name.
   private static void corrupt(Replica replica, String namePart, int fromEnd) throws IOException {
     replica.host.close();
     Path file =
@@ -353,10 +353,9 @@ class DatabaseReopeningTest {
     assertThat(replicas).anyMatch(replica -> replica.applied.get() > count);
   }
 
-  /**
-   * Fills the write buffers, and starts their flush with a write that is too small to check for
-   * descriptors. Returns whether the flush has failed, which it does unless a check was due anyway.
-   */
+  /// Fills the write buffers, and starts their flush with a write that is too small to check for
+  /// descriptors. Returns whether the flush has failed, which it does unless a check was due
+  /// anyway.
   private boolean failFlush() throws Exception {
     String limit = "prlimit --pid " + ProcessHandle.current().pid() + " --nofile";
     String script =

@@ -17,23 +17,19 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests members addressed by host names that resolve late or change address. Nodes must reconnect
- * without a restart, within the JVM's DNS cache TTL plus one reconnect backoff.
- */
+/// Tests members addressed by host names that resolve late or change address. Nodes must reconnect
+/// without a restart, within the JVM's DNS cache TTL plus one reconnect backoff.
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Execution(ExecutionMode.CONCURRENT)
 class DnsAddressChangeTest {
-  /** The JVM's default cache time for successful DNS lookups. */
+  /// The JVM's default cache time for successful DNS lookups.
   private static final Duration DEFAULT_DNS_TTL = Duration.ofSeconds(30);
 
   private static final Duration DEFAULT_NEGATIVE_DNS_TTL = Duration.ofSeconds(10);
 
-  /**
-   * Time allowed for reconnecting once a name resolves. It covers 2 s of backoff, a connection
-   * attempt, the leader's search for the follower's log position, and scheduling delays.
-   */
+  /// Time allowed for reconnecting once a name resolves. It covers 2 s of backoff, a connection
+  /// attempt, the leader's search for the follower's log position, and scheduling delays.
   private static final Duration RECONNECT_ALLOWANCE = Duration.ofSeconds(5);
 
   @BeforeEach
@@ -41,7 +37,7 @@ class DnsAddressChangeTest {
     assumeTrue(NamespaceNetwork.isSupported(), "needs root and iproute2");
   }
 
-  /** The parameter is the DNS cache TTL in seconds; -1 selects the JVM default. */
+  /// The parameter is the DNS cache TTL in seconds; -1 selects the JVM default.
   @ParameterizedTest
   @ValueSource(ints = {-1, 1})
   void nodeIsReachedOnceItsHostNameResolves(int ttlSeconds) throws Exception {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Counts fdatasync system calls with strace, independently of Bowline's own metrics. */
+/// Counts fdatasync system calls with strace, independently of Bowline's own metrics.
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @Tag("slow")
 @Isolated
@@ -54,7 +54,7 @@ class FdatasyncCountTest {
     }
   }
 
-  /** Reads the number of fdatasync calls from an strace summary. */
+  /// Reads the number of fdatasync calls from an strace summary.
   private static long fdatasyncs(Path count) throws IOException {
     for (String line : Files.readAllLines(count)) {
       List<String> columns = List.of(line.trim().split(" +", -1));

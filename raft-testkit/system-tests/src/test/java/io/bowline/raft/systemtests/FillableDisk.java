@@ -9,16 +9,14 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.function.LongSupplier;
 
-/**
- * A disk whose free space a test can take away, as another program on the same volume would.
- * Overwrites always succeed. Thread-safe.
- */
+/// A disk whose free space a test can take away, as another program on the same volume would.
+/// Overwrites always succeed. Thread-safe.
 final class FillableDisk extends ForwardingDisk {
   enum Mode {
     FREE,
-    /** Files can grow only into the space that deletions free. */
+    /// Files can grow only into the space that deletions free.
     FULL,
-    /** The other program also takes the space that deletions free. */
+    /// The other program also takes the space that deletions free.
     STAYS_FULL
   }
 
@@ -29,7 +27,7 @@ final class FillableDisk extends ForwardingDisk {
   private long freeBytes;
   private long refusedWrites;
 
-  /** The supplier gives the free space of the volume, which limits the disk in every mode. */
+  /// The supplier gives the free space of the volume, which limits the disk in every mode.
   FillableDisk(Disk disk, LongSupplier volumeFreeBytes) {
     super(disk);
     this.volumeFreeBytes = volumeFreeBytes;
@@ -41,7 +39,7 @@ final class FillableDisk extends ForwardingDisk {
     refusedWrites = 0;
   }
 
-  /** Returns how many writes have failed since the last call of {@link #setMode}. */
+  /// Returns how many writes have failed since the last call of [#setMode].
   synchronized long refusedWrites() {
     return refusedWrites;
   }

@@ -16,12 +16,10 @@ import java.nio.file.StandardOpenOption;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A disk that records in a file which log entries each fsync made durable, as a line {@code
- * nanoTime term:first-last ...}. The line is written after the fsync returns and before the node
- * learns of it. The line itself needs no fsync, because the OS page cache survives when the process
- * is killed.
- */
+/// A disk that records in a file which log entries each fsync made durable, as a line `nanoTime
+/// term:first-last ...`. The line is written after the fsync returns and before the node learns of
+/// it. The line itself needs no fsync, because the OS page cache survives when the process is
+/// killed.
 final class FsyncRecordingDisk extends ForwardingDisk {
   private final FileChannel records;
 
@@ -40,7 +38,7 @@ final class FsyncRecordingDisk extends ForwardingDisk {
     return new RecordedFile(file);
   }
 
-  /** Lists the log entries in the bytes as index ranges of the form {@code term:first-last}. */
+  /// Lists the log entries in the bytes as index ranges of the form `term:first-last`.
   static String entryRanges(byte[] written) {
     StringBuilder entryRanges = new StringBuilder();
     CRC32C crc = new CRC32C();
@@ -70,7 +68,7 @@ final class FsyncRecordingDisk extends ForwardingDisk {
     return entryRanges.toString();
   }
 
-  /** Keeps a copy of the bytes written since the last fsync. Each file has a single writer. */
+  /// Keeps a copy of the bytes written since the last fsync. Each file has a single writer.
   private final class RecordedFile extends ForwardingDiskFile {
     private final ByteArrayOutputStream unsynced = new ByteArrayOutputStream();
 

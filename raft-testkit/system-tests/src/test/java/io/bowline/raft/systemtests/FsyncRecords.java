@@ -8,9 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * The records of a {@link FsyncRecordingDisk}: when each entry first became durable on one node.
- */
+/// The records of a [FsyncRecordingDisk]: when each entry first became durable on one node.
 final class FsyncRecords {
   private final Map<Long, Map<Long, Long>> nanosByIndexAndTerm = new HashMap<>();
 
@@ -37,7 +35,7 @@ final class FsyncRecords {
     }
   }
 
-  /** Returns the entries at this index, one per term, that were durable by the given time. */
+  /// Returns the entries at this index, one per term, that were durable by the given time.
   List<EntryId> durableBy(long index, long nanos) {
     return nanosByIndexAndTerm.getOrDefault(index, Map.of()).entrySet().stream()
         .filter(entry -> entry.getValue() - nanos <= 0)

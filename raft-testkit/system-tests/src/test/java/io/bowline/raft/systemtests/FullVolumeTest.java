@@ -34,10 +34,8 @@ import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Fills the volumes of three RocksDB replicas, and then enlarges them. The size decides whether the
- * log, a flush or a merge is the first to lack space.
- */
+/// Fills the volumes of three RocksDB replicas, and then enlarges them. The size decides whether
+/// the log, a flush or a merge is the first to lack space.
 @Tag("long")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @Isolated
@@ -48,7 +46,7 @@ class FullVolumeTest {
       QueryType.of("length", Codec.int64(), Codec.int64());
   private static final int BLOB_BYTES = 128 << 10;
 
-  /** Stores each command under its first eight bytes. */
+  /// Stores each command under its first eight bytes.
   private static final class Blobs implements RocksApplication<byte[], Long> {
     @Override
     public Long apply(byte[] blob, RocksTransaction tx) {

@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Builds clusters whose members use host names, and controls which names each node can resolve. */
+/// Builds clusters whose members use host names, and controls which names each node can resolve.
 final class HostNameClusters {
-  /** Selects the JVM's default DNS cache TTL. */
+  /// Selects the JVM's default DNS cache TTL.
   static final int DEFAULT_TTL = -1;
 
   private HostNameClusters() {}
 
-  /** Creates a cluster without starting it. The TTL applies to successful and failed lookups. */
+  /// Creates a cluster without starting it. The TTL applies to successful and failed lookups.
   static ChaosCluster of(String name, NamespaceNetwork network, int ttlSeconds) throws IOException {
     Path directory = Path.of("target", "chaos");
     Files.createDirectories(directory);
@@ -50,14 +50,14 @@ final class HostNameClusters {
     return "n" + (node + 1) + ".lab";
   }
 
-  /** Makes exactly the given nodes' host names resolvable on every node. */
+  /// Makes exactly the given nodes' host names resolvable on every node.
   static void publish(NamespaceNetwork network, Integer... nodes) throws IOException {
     for (int node = 0; node < ChaosCluster.SIZE; node++) {
       publishTo(network, node, List.of(nodes));
     }
   }
 
-  /** Makes exactly the given nodes' host names resolvable on node {@code reader}. */
+  /// Makes exactly the given nodes' host names resolvable on node `reader`.
   static void publishTo(NamespaceNetwork network, int reader, List<Integer> nodes)
       throws IOException {
     Map<String, String> names = new TreeMap<>();

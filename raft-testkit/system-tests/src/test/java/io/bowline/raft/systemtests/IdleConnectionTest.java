@@ -20,11 +20,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/**
- * Tests an idle group with infrequent heartbeats behind a firewall that silently drops idle
- * connections. Keepalive pings should prevent the drops. If they do not, the leader must still not
- * change and no call may fail.
- */
+/// Tests an idle group with infrequent heartbeats behind a firewall that silently drops idle
+/// connections. Keepalive pings should prevent the drops. If they do not, the leader must still not
+/// change and no call may fail.
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Execution(ExecutionMode.CONCURRENT)

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Finds idle TCP connections in a network namespace by parsing the output of {@code ss}. */
+/// Finds idle TCP connections in a network namespace by parsing the output of `ss`.
 final class IdleTcpConnections {
   record Flow(int localPort, int remotePort) {}
 
@@ -18,7 +18,7 @@ final class IdleTcpConnections {
 
   private IdleTcpConnections() {}
 
-  /** Lists the connections to the subnet that have received nothing for at least the given time. */
+  /// Lists the connections to the subnet that have received nothing for at least the given time.
   static List<Flow> find(String namespace, String subnetPrefix, Duration minIdleTime)
       throws IOException {
     Process ss =

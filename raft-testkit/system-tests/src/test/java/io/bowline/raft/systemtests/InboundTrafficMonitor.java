@@ -14,11 +14,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/**
- * Intercepts a node's inbound messages to measure heartbeat gaps and, on request, to reject
- * AppendEntries as corrupt. A background thread measures process stalls, so that tests can
- * distinguish them from late heartbeats. Thread-safe.
- */
+/// Intercepts a node's inbound messages to measure heartbeat gaps and, on request, to reject
+/// AppendEntries as corrupt. A background thread measures process stalls, so that tests can
+/// distinguish them from late heartbeats. Thread-safe.
 final class InboundTrafficMonitor {
   private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -46,12 +44,12 @@ final class InboundTrafficMonitor {
     stallNanos = Math.max(stallNanos, nanos);
   }
 
-  /** Sets whether inbound AppendEntries messages are rejected as corrupt. */
+  /// Sets whether inbound AppendEntries messages are rejected as corrupt.
   void setCorrupting(boolean on) {
     corrupting = on;
   }
 
-  /** Resets the heartbeat and stall measurements. */
+  /// Resets the heartbeat and stall measurements.
   synchronized void clear() {
     count = 0;
     stallNanos = 0;
@@ -67,7 +65,7 @@ final class InboundTrafficMonitor {
     lastNanos = now;
   }
 
-  /** Returns the measurements as {@code name=value} pairs. The longest gap and stall are in ms. */
+  /// Returns the measurements as `name=value` pairs. The longest gap and stall are in ms.
   synchronized String report() {
     long[] sorted = Arrays.copyOf(gaps, count + 1);
     sorted[count] = System.nanoTime() - lastNanos;
@@ -84,7 +82,7 @@ final class InboundTrafficMonitor {
         + corrupted;
   }
 
-  /** Returns a handler that monitors messages and forwards them to {@code handler}. */
+  /// Returns a handler that monitors messages and forwards them to `handler`.
   TransportHandler wrap(TransportHandler handler) {
     return new TransportHandler() {
       @Override

@@ -23,15 +23,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Collectors;
 
-/**
- * A workload that adds random amounts to several counters and records every outcome, so that a lost
- * or duplicated increment shows in the totals. It keeps a fixed number of calls in flight, starting
- * a new one whenever one completes.
- */
+/// A workload that adds random amounts to several counters and records every outcome, so that a
+/// lost or duplicated increment shows in the totals. It keeps a fixed number of calls in flight,
+/// starting a new one whenever one completes.
 final class IncrementWorkload implements AutoCloseable {
   private static final int COUNTERS = 16;
 
-  /** A completed call and its outcome. */
+  /// A completed call and its outcome.
   record Call(String name, long amount, long sentNanos, long endNanos, Outcome<?> outcome) {}
 
   private final RaftClient<Command, List<Count>> client;
@@ -72,7 +70,7 @@ final class IncrementWorkload implements AutoCloseable {
     return this;
   }
 
-  /** Waits until this many further calls are acknowledged. */
+  /// Waits until this many further calls are acknowledged.
   void awaitAcks(int count) {
     int target = acks.count() + count;
     await()
@@ -81,7 +79,7 @@ final class IncrementWorkload implements AutoCloseable {
         .until(acks::count, now -> now >= target);
   }
 
-  /** Stops submitting and asserts that all calls in flight complete by their deadline. */
+  /// Stops submitting and asserts that all calls in flight complete by their deadline.
   void stop() {
     callers.forEach(ClosedLoopDriver::stop);
     await("all calls complete by their deadline")
@@ -112,10 +110,8 @@ final class IncrementWorkload implements AutoCloseable {
     return calls.stream().filter(call -> call.outcome() instanceof Outcome.Committed).toList();
   }
 
-  /**
-   * Asserts that each counter equals its acknowledged increments plus some subset of the increments
-   * whose outcome is unknown.
-   */
+  /// Asserts that each counter equals its acknowledged increments plus some subset of the
+  /// increments whose outcome is unknown.
   void assertExactlyOnce() throws InterruptedException {
     Map<String, Long> actual = new TreeMap<>();
     Map<String, CounterHistory.PendingCall> reads = new TreeMap<>();

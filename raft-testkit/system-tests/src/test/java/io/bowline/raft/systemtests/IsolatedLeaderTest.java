@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Partitions the leader from its peers while clients can still reach it. */
+/// Partitions the leader from its peers while clients can still reach it.
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @Tag("slow")
 @Isolated
@@ -58,10 +58,8 @@ class IsolatedLeaderTest {
     }
   }
 
-  /**
-   * Partitions the leader from its peers once, and asserts that it serves no read or write
-   * meanwhile. Returns false if the leader changed during setup.
-   */
+  /// Partitions the leader from its peers once, and asserts that it serves no read or write
+  /// meanwhile. Returns false if the leader changed during setup.
   private static boolean isolateOnce(ChaosCluster cluster, CounterHistory history)
       throws Exception {
     int leader = cluster.awaitLeader();
@@ -122,7 +120,7 @@ class IsolatedLeaderTest {
         : OptionalLong.empty();
   }
 
-  /** Asserts that the isolated node rejoins and causes at most one more election. */
+  /// Asserts that the isolated node rejoins and causes at most one more election.
   private static void assertHealed(ChaosCluster cluster, int isolated, long term) {
     await()
         .atMost(ChaosCluster.TIMEOUT)

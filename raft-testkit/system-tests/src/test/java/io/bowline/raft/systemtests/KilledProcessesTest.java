@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Tests that acknowledged writes survive when all three nodes are killed at once with SIGKILL. */
+/// Tests that acknowledged writes survive when all three nodes are killed at once with SIGKILL.
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @Tag("slow")
 @Isolated
@@ -89,7 +89,7 @@ class KilledProcessesTest {
     }
   }
 
-  /** Asserts that each entry was fsynced on two nodes before it was acknowledged. */
+  /// Asserts that each entry was fsynced on two nodes before it was acknowledged.
   private static void assertEachWasDurableOnTwo(
       ChaosCluster cluster, List<IncrementWorkload.Call> acknowledged) throws Exception {
     List<FsyncRecords> nodes = new ArrayList<>();

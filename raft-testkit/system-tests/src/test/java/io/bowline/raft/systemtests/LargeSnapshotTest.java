@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Takes, sends and installs a snapshot that is eight times the size of a node's heap. */
+/// Takes, sends and installs a snapshot that is eight times the size of a node's heap.
 @Tag("long")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 @Isolated
@@ -31,7 +31,7 @@ class LargeSnapshotTest {
   private static final Duration BASELINE_TIME = Duration.ofSeconds(30);
   private static final Duration TIMEOUT = Duration.ofMinutes(8);
 
-  /** Entries that the stopped follower misses; enough to fill several log segments. */
+  /// Entries that the stopped follower misses; enough to fill several log segments.
   private static final long MISSED_ENTRIES = 10_000;
 
   private static final List<String> OPTIONS =
@@ -48,7 +48,7 @@ class LargeSnapshotTest {
     return cluster.nodes.report(node).map(report -> report.number("snapshot")).orElse(0L);
   }
 
-  /** Takes a snapshot on each node in turn and waits for it to complete. */
+  /// Takes a snapshot on each node in turn and waits for it to complete.
   private static void takeSnapshots(ChaosCluster cluster, int... nodes) {
     for (int node : nodes) {
       long before = snapshotIndex(cluster, node);
@@ -64,7 +64,7 @@ class LargeSnapshotTest {
         .until(() -> cluster.send(node, "status").number("applied") > before + more);
   }
 
-  /** Returns the peak resident set size of the node's process, in bytes. */
+  /// Returns the peak resident set size of the node's process, in bytes.
   private static long peakResidentBytes(ChaosCluster cluster, int node) {
     Path status = Path.of("/proc/" + cluster.nodes.process(node).pid() + "/status");
     try (Stream<String> lines = Files.lines(status)) {

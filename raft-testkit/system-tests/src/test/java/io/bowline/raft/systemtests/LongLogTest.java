@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Tests logs that are larger than the heap or have more segments than the open file limit. */
+/// Tests logs that are larger than the heap or have more segments than the open file limit.
 @Tag("long")
 @Timeout(400)
 @Isolated
@@ -127,7 +127,7 @@ class LongLogTest {
     }
   }
 
-  /** Generates load on the leader until {@link #COMMANDS} are applied. Returns the actual count. */
+  /// Generates load on the leader until [#COMMANDS] are applied. Returns the actual count.
   private static long fill(ChaosCluster cluster, int first) {
     AtomicInteger loaded = new AtomicInteger(first);
     cluster.send(first, FULL_LOAD);

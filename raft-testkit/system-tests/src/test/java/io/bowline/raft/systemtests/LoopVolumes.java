@@ -9,13 +9,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 
-/**
- * File systems whose power a test can cut. Each is an ext4 image on a loop device, mounted in a
- * private mount namespace. The kernel unmounts and detaches them when the namespace's last process
- * exits. Needs root.
- */
+/// File systems whose power a test can cut. Each is an ext4 image on a loop device, mounted in a
+/// private mount namespace. The kernel unmounts and detaches them when the namespace's last process
+/// exits. Needs root.
 final class LoopVolumes implements AutoCloseable {
-  /** Keeps the namespace alive until its stdin closes. */
+  /// Keeps the namespace alive until its stdin closes.
   private final Process holder;
 
   LoopVolumes() throws IOException {
@@ -26,28 +24,28 @@ final class LoopVolumes implements AutoCloseable {
     assertThat(holder.inputReader(UTF_8).readLine()).as("unshare's output").isEqualTo("ready");
   }
 
-  /** Returns a command line that runs {@code command} where the volumes are visible. */
+  /// Returns a command line that runs `command` where the volumes are visible.
   List<String> enter(List<String> command) {
     return Stream.concat(
             Stream.of("nsenter", "--mount", "--target=" + holder.pid()), command.stream())
         .toList();
   }
 
-  /** Mounts a new, empty volume at an absolute path without symbolic links. */
+  /// Mounts a new, empty volume at an absolute path without symbolic links.
   void create(Path mountPoint) throws Exception {
     Files.createDirectories(mountPoint);
     run("mkfs.ext4", "-q", image(mountPoint), "2G");
     mount(mountPoint);
   }
 
-  /** Discards every write that was not fsynced. The volume fails all I/O until it is remounted. */
+  /// Discards every write that was not fsynced. The volume fails all I/O until it is remounted.
   void cutPower(Path mountPoint) throws Exception {
     // The command stops whichever file system holds the path, even the machine's own.
     requireOwnVolume(mountPoint);
     run("xfs_io", "-x", "-c", "shutdown", mountPoint.toString());
   }
 
-  /** Throws unless this path is the mount point of its image's loop device, and of nothing else. */
+  /// Throws unless this path is the mount point of its image's loop device, and of nothing else.
   void requireOwnVolume(Path mountPoint) throws Exception {
     String device =
         run("losetup", "--noheadings", "--output=NAME", "--associated", image(mountPoint));
@@ -57,7 +55,7 @@ final class LoopVolumes implements AutoCloseable {
         .isEqualTo(device);
   }
 
-  /** Mounts the volume again, which replays ext4's journal. */
+  /// Mounts the volume again, which replays ext4's journal.
   void remount(Path mountPoint) throws Exception {
     run("umount", mountPoint.toString());
     mount(mountPoint);

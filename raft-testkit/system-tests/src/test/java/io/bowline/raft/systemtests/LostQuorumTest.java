@@ -17,10 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/**
- * Kills two of three nodes. Calls must fail by their deadline, and service must resume soon after
- * one node restarts.
- */
+/// Kills two of three nodes. Calls must fail by their deadline, and service must resume soon after
+/// one node restarts.
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @Tag("slow")
 @Isolated
@@ -83,7 +81,7 @@ class LostQuorumTest {
     }
   }
 
-  /** Asserts that the call is not reported as committed, and yields how long it took. */
+  /// Asserts that the call is not reported as committed, and yields how long it took.
   private static CompletableFuture<Duration> timeUntilFailure(
       CounterHistory.PendingCall pendingCall, CompletableFuture<Outcome<List<Count>>> call) {
     long begin = System.nanoTime();

@@ -15,11 +15,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/**
- * Restarts two of three nodes with empty data directories, as when volumes fail to mount after a
- * reboot. They must not bootstrap a second group, must log the cause, and must lose no acknowledged
- * write.
- */
+/// Restarts two of three nodes with empty data directories, as when volumes fail to mount after a
+/// reboot. They must not bootstrap a second group, must log the cause, and must lose no
+/// acknowledged write.
 @Tag("long")
 @Timeout(200)
 @Execution(ExecutionMode.CONCURRENT)

@@ -52,7 +52,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Lets autopilot spread many groups over gRPC hosts in one JVM, while a client writes to them. */
+/// Lets autopilot spread many groups over gRPC hosts in one JVM, while a client writes to them.
 @Tag("long")
 @Isolated
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
@@ -70,7 +70,7 @@ class ManyGroupsPlacementTest {
           .electionTimeout(Duration.ofSeconds(4))
           .build();
 
-  /** Counts its commands. */
+  /// Counts its commands.
   private static final class Counter implements StateMachine<String, Long> {
     private long count;
 
@@ -97,12 +97,12 @@ class ManyGroupsPlacementTest {
   private final ScheduledExecutorService writer = Executors.newSingleThreadScheduledExecutor();
   private final AtomicLong writes = new AtomicLong();
 
-  /** The groups that have sent a message since the set was last cleared. */
+  /// The groups that have sent a message since the set was last cleared.
   private final Set<GroupId> active = ConcurrentHashMap.newKeySet();
 
   private volatile List<GroupId> loaded = GROUPS;
 
-  /** Completes only if a write fails. */
+  /// Completes only if a write fails.
   private Future<?> load;
 
   @AfterEach
@@ -180,7 +180,7 @@ class ManyGroupsPlacementTest {
         .config(CONFIG);
   }
 
-  /** Returns a transport that records in {@link #active} which groups send messages. */
+  /// Returns a transport that records in [#active] which groups send messages.
   private Transport observed(Transport transport) {
     return (Transport)
         Proxy.newProxyInstance(
@@ -199,7 +199,7 @@ class ManyGroupsPlacementTest {
     write(groups.get((int) (writes.getAndIncrement() % groups.size())));
   }
 
-  /** Each group has one writer, so a lost or repeated write shows in the reply. */
+  /// Each group has one writer, so a lost or repeated write shows in the reply.
   private void write(GroupId group) {
     var outcome = clients.computeIfAbsent(group, this::openClient).submit("add").join();
     assertThat(outcome.orElse(-1L))
@@ -225,7 +225,7 @@ class ManyGroupsPlacementTest {
     }
   }
 
-  /** Lists these hosts, and waits until they share all replicas evenly. */
+  /// Lists these hosts, and waits until they share all replicas evenly.
   private void moveTo(int... listed) throws Exception {
     long startNanos = System.nanoTime();
     list(listed);
@@ -268,7 +268,7 @@ class ManyGroupsPlacementTest {
     }
   }
 
-  /** Waits for two election timeouts in which no idle, placed group sends a message. */
+  /// Waits for two election timeouts in which no idle, placed group sends a message.
   private void awaitQuiescence() {
     await()
         .atMost(Duration.ofMinutes(3))

@@ -31,17 +31,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/**
- * Runs {@code bowline admin archive} against a {@link MetadataCluster}, and checks what undo.md
- * promises. The archive must become current after every episode. At the end, it must restore the
- * final state, and each checkpoint that is not in a gap. Gaps are allowed, because the groups
- * compact their logs within seconds.
- */
+/// Runs `bowline admin archive` against a [MetadataCluster], and checks what undo.md promises. The
+/// archive must become current after every episode. At the end, it must restore the final state,
+/// and each checkpoint that is not in a gap. Gaps are allowed, because the groups compact their
+/// logs within seconds.
 final class MetadataArchive implements AutoCloseable {
-  /** The sparse group is left out, so that no request keeps it from quiescing. */
+  /// The sparse group is left out, so that no request keeps it from quiescing.
   static final List<String> GROUPS = MetadataCluster.BUSY_GROUPS;
 
-  /** The latest changes of a group, as of a log index. */
+  /// The latest changes of a group, as of a log index.
   record Checkpoint(String group, long index, List<Version> changes) {}
 
   private final MetadataCluster cluster;
@@ -74,7 +72,7 @@ final class MetadataArchive implements AutoCloseable {
     checkpoints.add(checkpoint);
   }
 
-  /** Waits until every group can be restored to a later time than that of this call. */
+  /// Waits until every group can be restored to a later time than that of this call.
   void awaitCurrent() throws IOException, InterruptedException {
     Instant now = Instant.now();
     for (String group : GROUPS) {
@@ -101,7 +99,7 @@ final class MetadataArchive implements AutoCloseable {
     return folders(group).stream().flatMap(folder -> folder.ranges().stream()).toList();
   }
 
-  /** Kills the archiver and restores copies. The groups must keep the given state hashes. */
+  /// Kills the archiver and restores copies. The groups must keep the given state hashes.
   void verifyRestores(Map<String, String> finalHashes)
       throws IOException, InterruptedException, RaftException {
     awaitCurrent();
@@ -151,7 +149,7 @@ final class MetadataArchive implements AutoCloseable {
     monitor.count("restores equal to a checkpoint");
   }
 
-  /** Follows undo.md, "Restore a copy", and queries the copy in this JVM. */
+  /// Follows undo.md, "Restore a copy", and queries the copy in this JVM.
   private <T> T restore(String group, List<String> target, Function<RaftNode<?, ?>, T> query)
       throws IOException, RaftException {
     Path data = cluster.directory().resolve("copy");

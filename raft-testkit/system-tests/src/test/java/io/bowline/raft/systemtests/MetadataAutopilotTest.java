@@ -24,10 +24,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/**
- * Takes a {@link MetadataCluster} through the life of a deployment, in which all listed hosts vote.
- * Needs {@code openssl}.
- */
+/// Takes a [MetadataCluster] through the life of a deployment, in which all listed hosts vote.
+/// Needs `openssl`.
 @Tag("long")
 @Isolated
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
@@ -36,14 +34,14 @@ class MetadataAutopilotTest {
   private static final List<Integer> FIVE = List.of(0, 1, 2, 3, 4);
   private static final Duration DROP_AFTER = Duration.ofSeconds(10);
 
-  /** Twice as long as hosts need to agree on their list. */
+  /// Twice as long as hosts need to agree on their list.
   private static final Duration QUIET_TIME = Duration.ofSeconds(20);
 
   private final List<MetadataWorkload> workloads = new ArrayList<>();
   private ChaosMonitor monitor;
   private MetadataCluster cluster;
 
-  /** Bootstraps three hosts, and then runs the steps. */
+  /// Bootstraps three hosts, and then runs the steps.
   private void run(String name, int size, Executable steps) throws IOException {
     monitor = new ChaosMonitor();
     try (MetadataCluster opened = new MetadataCluster(name, size, 0, DROP_AFTER, monitor)) {
@@ -110,7 +108,7 @@ class MetadataAutopilotTest {
     }
   }
 
-  /** Like an orchestrator, waits only for a host's readiness before it takes the next one. */
+  /// Like an orchestrator, waits only for a host's readiness before it takes the next one.
   private void wipeEachVolume() throws IOException, InterruptedException {
     for (int host : FIVE) {
       monitor.print("wiping " + cluster.name(host));
@@ -166,7 +164,7 @@ class MetadataAutopilotTest {
     }
   }
 
-  /** Only the survivor is touched. The empty hosts keep running, and join by themselves. */
+  /// Only the survivor is touched. The empty hosts keep running, and join by themselves.
   private void recover() throws IOException, InterruptedException {
     cluster.kill(2);
     Path data = cluster.data(2);

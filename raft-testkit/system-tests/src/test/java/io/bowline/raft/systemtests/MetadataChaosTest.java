@@ -22,38 +22,33 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/**
- * Runs the RocksDB metadata service on five processes under autopilot, and injects every kind of
- * {@link MetadataFaults.Kind fault} in shuffled rounds. A round consists of episodes of up to three
- * overlapping faults. The {@link MetadataWorkload}s check their calls throughout. After each
- * episode, every replica must heal without an operator, all groups must have equal states, and the
- * resources are sampled. Meanwhile, {@link MetadataGroups} creates and destroys further groups, and
- * {@link MetadataArchive} runs an archiver. Needs {@code openssl} and {@code kill}, and omits the
- * read errors without {@code strace}.
- *
- * <p>The system properties are:
- *
- * <ul>
- *   <li>{@code bowline.chaos.seconds}: how long to run; at least one round runs.
- *   <li>{@code bowline.chaos.seed}: selects the faults and their hosts, but not their timing.
- *   <li>{@code bowline.chaos.faults}: a comma-separated list of kinds, to inject only those.
- *   <li>{@code bowline.chaos.voters}: the voters of each group, by default 3; 0 for all listed
- *       hosts.
- * </ul>
- */
+/// Runs the RocksDB metadata service on five processes under autopilot, and injects every kind of
+/// [`fault`][MetadataFaults.Kind] in shuffled rounds. A round consists of episodes of up to three
+/// overlapping faults. The [MetadataWorkload]s check their calls throughout. After each episode,
+/// every replica must heal without an operator, all groups must have equal states, and the
+/// resources are sampled. Meanwhile, [MetadataGroups] creates and destroys further groups, and
+/// [MetadataArchive] runs an archiver. Needs `openssl` and `kill`, and omits the read errors
+/// without `strace`.
+///
+/// The system properties are:
+///
+/// - `bowline.chaos.seconds`: how long to run; at least one round runs.
+/// - `bowline.chaos.seed`: selects the faults and their hosts, but not their timing.
+/// - `bowline.chaos.faults`: a comma-separated list of kinds, to inject only those.
+/// - `bowline.chaos.voters`: the voters of each group, by default 3; 0 for all listed hosts.
 @Tag("long")
 @Isolated
 class MetadataChaosTest {
   private static final int HOSTS = 5;
   private static final int MAX_OVERLAPPING_FAULTS = 3;
 
-  /** Shorter than a long episode, so that autopilot drops silent hosts that are not listed. */
+  /// Shorter than a long episode, so that autopilot drops silent hosts that are not listed.
   private static final Duration DROP_AFTER = Duration.ofSeconds(45);
 
-  /** Outlasts the clients' timeout, which causes unknown outcomes, and makes doctor run. */
+  /// Outlasts the clients' timeout, which causes unknown outcomes, and makes doctor run.
   private static final Duration LONG_OVERLAP = MetadataCluster.MAX_UNDIAGNOSED.plusSeconds(10);
 
-  /** The run proves nothing unless each of these counts is positive. */
+  /// The run proves nothing unless each of these counts is positive.
   private static final List<String> REQUIRED_WORK =
       List.of(
           "calls in linearizable histories",
@@ -82,7 +77,7 @@ class MetadataChaosTest {
   private final ResourceTrend disk = new ResourceTrend("disk KiB", 3 << 10, 64 << 10);
   private final List<ResourceTrend> trends = List.of(heap, threads, descriptors, disk);
 
-  /** Runs the test without JUnit. The exit code is 1 if it fails. */
+  /// Runs the test without JUnit. The exit code is 1 if it fails.
   @SuppressWarnings("JUnitMethodInvoked") // runs a test outside JUnit on purpose
   public static void main(String[] args) throws IOException {
     new MetadataChaosTest().serviceStaysCorrectUnderAllFaults();
@@ -187,7 +182,7 @@ class MetadataChaosTest {
     }
   }
 
-  /** Removes the next faults from the round, skipping any second one that destroys data. */
+  /// Removes the next faults from the round, skipping any second one that destroys data.
   private static List<Kind> takeEpisode(List<Kind> round, int size) {
     List<Kind> episode = new ArrayList<>();
     for (Kind kind : round) {

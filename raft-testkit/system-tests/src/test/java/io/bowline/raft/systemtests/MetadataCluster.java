@@ -42,21 +42,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * A {@link ChaosCluster} of {@link MetadataHost}s, as its operator sees it. The operator bootstraps
- * it, and then only starts processes and edits the list of hosts. This class knows where each
- * replica should be, and fails the run if:
- *
- * <ul>
- *   <li>a process exits, a replica halts or diverges, or a replica is replaced, unless a fault has
- *       announced that;
- *   <li>a host has been broken for a minute, and {@code doctor} does not name it.
- * </ul>
- *
- * <p>Not thread-safe, except for {@link #directory} and {@link #hasHadMajoritySince}.
- */
+/// A [ChaosCluster] of [MetadataHost]s, as its operator sees it. The operator bootstraps it, and
+/// then only starts processes and edits the list of hosts. This class knows where each replica
+/// should be, and fails the run if:
+///
+/// - a process exits, a replica halts or diverges, or a replica is replaced, unless a fault has
+///   announced that;
+/// - a host has been broken for a minute, and `doctor` does not name it.
+///
+/// Not thread-safe, except for [#directory] and [#hasHadMajoritySince].
 final class MetadataCluster implements AutoCloseable {
-  /** This host is never restarted by a fault, so that a leak has the whole run to show. */
+  /// This host is never restarted by a fault, so that a leak has the whole run to show.
   static final int LONG_LIVED_HOST = 0;
 
   static final String ROOT_GROUP = MetadataHost.ROOT_GROUP;
@@ -66,7 +62,7 @@ final class MetadataCluster implements AutoCloseable {
 
   static final Duration MAX_UNDIAGNOSED = Duration.ofMinutes(1);
 
-  /** Allows for several elections on a busy machine. */
+  /// Allows for several elections on a busy machine.
   private static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(40);
 
   private static final String CLIENT_IDENTITY = "client/chaos";
@@ -85,52 +81,48 @@ final class MetadataCluster implements AutoCloseable {
   private final GrpcClientTransport clientTransport;
   private List<Integer> listed = List.of();
 
-  /** The groups that must be healthy: {@link #GROUPS}, and those that were added. */
+  /// The groups that must be healthy: [#GROUPS], and those that were added.
   private final SortedSet<String> groups = new TreeSet<>(GROUPS);
 
-  /** The voters that each group may have had since the cluster was last healthy. */
+  /// The voters that each group may have had since the cluster was last healthy.
   private final Map<String, Set<List<Integer>>> possibleVoters = new HashMap<>();
 
-  /** The last known incarnations. A fault removes those that it is going to replace. */
+  /// The last known incarnations. A fault removes those that it is going to replace.
   private final Map<Replica, String> incarnations = new HashMap<>();
 
-  /** The last status of each host's current process. */
+  /// The last status of each host's current process.
   private final Map<Integer, Report> lastStatus = new TreeMap<>();
 
-  /** The hosts that have been started and not retired. Each belongs in the root group. */
+  /// The hosts that have been started and not retired. Each belongs in the root group.
   private final SortedSet<Integer> deployed = new TreeSet<>();
 
-  /** The hosts that are neither stopped nor paused. */
+  /// The hosts that are neither stopped nor paused.
   private final SortedSet<Integer> responsive = new TreeSet<>();
 
-  /** The hosts that do not count towards a healthy majority, because of a fault. */
+  /// The hosts that do not count towards a healthy majority, because of a fault.
   private final Set<Integer> impaired = new HashSet<>();
 
-  /** The impaired hosts whose fault has ended. They count again as soon as they serve. */
+  /// The impaired hosts whose fault has ended. They count again as soon as they serve.
   private final Set<Integer> recovering = new HashSet<>();
 
-  /**
-   * The replicas that a fault has destroyed, and that are not replaced yet. Their host may seem
-   * healthy, because only a group's leader can tell it that a replica is missing.
-   */
+  /// The replicas that a fault has destroyed, and that are not replaced yet. Their host may seem
+  /// healthy, because only a group's leader can tell it that a replica is missing.
   private final Set<Replica> lost = new HashSet<>();
 
-  /** Has an entry for each group that has a healthy majority now. */
+  /// Has an entry for each group that has a healthy majority now.
   private final Map<String, Long> majoritySinceNanos = new ConcurrentHashMap<>();
 
-  /** Since when each host has been broken, or when {@code doctor} last named it. */
+  /// Since when each host has been broken, or when `doctor` last named it.
   private final Map<Integer, Long> undiagnosedSinceNanos = new TreeMap<>();
 
   private Duration endedCpuTime = Duration.ZERO;
   private volatile long crashingPid;
   private volatile boolean closed;
 
-  /**
-   * Creates a cluster without starting a host.
-   *
-   * @param size the number of hosts that get an address and a certificate
-   * @param voters the voters of each group, or 0 for all listed hosts
-   */
+  /// Creates a cluster without starting a host.
+  ///
+  /// @param size the number of hosts that get an address and a certificate
+  /// @param voters the voters of each group, or 0 for all listed hosts
   MetadataCluster(String name, int size, int voters, Duration dropAfter, ChaosMonitor monitor)
       throws IOException {
     this.monitor = monitor;
@@ -163,7 +155,7 @@ final class MetadataCluster implements AutoCloseable {
         "dropAfterSeconds=" + dropAfter.toSeconds());
   }
 
-  /** Lists and starts these hosts, forms the root group, and creates the other groups. */
+  /// Lists and starts these hosts, forms the root group, and creates the other groups.
   void bootstrap(List<Integer> hosts) throws IOException, InterruptedException {
     list(hosts);
     for (int host : hosts) {
@@ -179,20 +171,20 @@ final class MetadataCluster implements AutoCloseable {
     awaitHealthy();
   }
 
-  /** Announces that a group has been created. */
+  /// Announces that a group has been created.
   void addGroup(String group) {
     groups.add(group);
     possibleVoters.put(group, new HashSet<>(Set.of(votersOf(group))));
   }
 
-  /** Announces that a group is going to be destroyed. */
+  /// Announces that a group is going to be destroyed.
   void removeGroup(String group) {
     groups.remove(group);
     possibleVoters.remove(group);
     incarnations.keySet().removeIf(replica -> replica.group().equals(group));
   }
 
-  /** Gives every host a new list of hosts. */
+  /// Gives every host a new list of hosts.
   void list(List<Integer> hosts) throws IOException {
     listed = hosts.stream().sorted().toList();
     monitor.print("  listing " + names(listed));
@@ -210,7 +202,7 @@ final class MetadataCluster implements AutoCloseable {
     }
   }
 
-  /** Replaces a host's file with the current list, followed by the given text. */
+  /// Replaces a host's file with the current list, followed by the given text.
   void writeList(int host, String suffix) throws IOException {
     String list =
         listed.stream()
@@ -236,7 +228,7 @@ final class MetadataCluster implements AutoCloseable {
     return hosts.stream().map(this::name).collect(Collectors.joining(","));
   }
 
-  /** Returns the directory that has the logs, the data and the certificates. */
+  /// Returns the directory that has the logs, the data and the certificates.
   Path directory() {
     return data(0).getParent();
   }
@@ -245,7 +237,7 @@ final class MetadataCluster implements AutoCloseable {
     return nodes.data(host);
   }
 
-  /** A killed process leaves its unpacked native libraries here. */
+  /// A killed process leaves its unpacked native libraries here.
   private Path temporaryDirectory(int host) {
     return directory().resolve(name(host) + ".tmp");
   }
@@ -275,7 +267,7 @@ final class MetadataCluster implements AutoCloseable {
         .transport(clientTransport);
   }
 
-  /** Returns the hosts that should vote in the group under the current list. */
+  /// Returns the hosts that should vote in the group under the current list.
   List<Integer> votersOf(String group) {
     Map<NodeId, HostList.Host> hosts = new TreeMap<>();
     listed.forEach(host -> hosts.put(NodeId.of(name(host)), new HostList.Host(address(host), "")));
@@ -283,12 +275,12 @@ final class MetadataCluster implements AutoCloseable {
     return listed.stream().filter(host -> chosen.contains(NodeId.of(name(host)))).toList();
   }
 
-  /** Returns the hosts that should have a replica of the group. */
+  /// Returns the hosts that should have a replica of the group.
   private List<Integer> hostsOf(String group) {
     return group.equals(ROOT_GROUP) ? List.copyOf(deployed) : votersOf(group);
   }
 
-  /** Replaces the key and the certificate of every host and of the clients. */
+  /// Replaces the key and the certificate of every host and of the clients.
   void issueCertificates(int days) throws IOException {
     for (int host = 0; host <= size(); host++) {
       String identity = host < size() ? "node/" + name(host) : CLIENT_IDENTITY;
@@ -329,13 +321,13 @@ final class MetadataCluster implements AutoCloseable {
     awaitExit(host);
   }
 
-  /** Kills a host, and expects autopilot to drop it once it is no longer listed. */
+  /// Kills a host, and expects autopilot to drop it once it is no longer listed.
   void retire(int host) throws IOException, InterruptedException {
     kill(host);
     deployed.remove(host);
   }
 
-  /** Ends the host's process when it applies the group's next put, before it can reply. */
+  /// Ends the host's process when it applies the group's next put, before it can reply.
   void crashOnNextPut(int host, String group) throws IOException, InterruptedException {
     prepareForExit(host);
     crashingPid = nodes.process(host).pid();
@@ -354,7 +346,7 @@ final class MetadataCluster implements AutoCloseable {
     endedCpuTime = endedCpuTime.plus(cpuTime(nodes.process(host).pid()));
   }
 
-  /** Returns the CPU time of this process and of all hosts so far. No host may be paused. */
+  /// Returns the CPU time of this process and of all hosts so far. No host may be paused.
   Duration cpuTime() {
     return responsive.stream()
         .map(host -> cpuTime(nodes.process(host).pid()))
@@ -383,14 +375,14 @@ final class MetadataCluster implements AutoCloseable {
     responsive.add(host);
   }
 
-  /** Stops counting the host towards a healthy majority. Call it before the fault begins. */
+  /// Stops counting the host towards a healthy majority. Call it before the fault begins.
   void impair(int host) {
     impaired.add(host);
     recovering.remove(host);
     updateMajorities();
   }
 
-  /** Announces the end of the host's fault. */
+  /// Announces the end of the host's fault.
   void expectRecovery(int host) {
     recovering.add(host);
   }
@@ -417,20 +409,20 @@ final class MetadataCluster implements AutoCloseable {
     return majoritySinceNanos.containsKey(group);
   }
 
-  /** Whether most of the group's voters have been healthy from that time until now. */
+  /// Whether most of the group's voters have been healthy from that time until now.
   boolean hasHadMajoritySince(String group, long nanos) {
     Long since = majoritySinceNanos.get(group);
     return since != null && nanos - since >= 0;
   }
 
-  /** Kills a host, and deletes its directory and databases. Returns its old incarnations. */
+  /// Kills a host, and deletes its directory and databases. Returns its old incarnations.
   Set<String> wipe(int host) throws IOException, InterruptedException {
     kill(host);
     ProcessCluster.wipe(data(host));
     return expectNewReplicas(host);
   }
 
-  /** Announces that the host's replicas get new incarnations, and returns the old ones. */
+  /// Announces that the host's replicas get new incarnations, and returns the old ones.
   Set<String> expectNewReplicas(int host) {
     groups.forEach(group -> lost.add(new Replica(group, host)));
     return groups.stream()
@@ -443,7 +435,7 @@ final class MetadataCluster implements AutoCloseable {
     return incarnations.values().stream().anyMatch(candidates::contains);
   }
 
-  /** Sends a request and returns the reply. A starting host replies once it listens. */
+  /// Sends a request and returns the reply. A starting host replies once it listens.
   String ask(int host, String request) {
     return nodes
         .process(host)
@@ -451,7 +443,7 @@ final class MetadataCluster implements AutoCloseable {
         .orElseThrow(() -> new AssertionError(name(host) + " did not answer '" + request + "'"));
   }
 
-  /** Sends an operator's call, and returns its outcome if it did not succeed. */
+  /// Sends an operator's call, and returns its outcome if it did not succeed.
   Optional<String> call(int host, String request) {
     String reply = ask(host, request);
     if (reply.equals(MetadataHost.OK)) {
@@ -477,7 +469,7 @@ final class MetadataCluster implements AutoCloseable {
     return status;
   }
 
-  /** Returns the responsive host that leads the group in the highest term, if any. */
+  /// Returns the responsive host that leads the group in the highest term, if any.
   OptionalInt leader(String group) {
     OptionalInt leader = OptionalInt.empty();
     long highestTerm = 0;
@@ -492,7 +484,7 @@ final class MetadataCluster implements AutoCloseable {
     return leader;
   }
 
-  /** Lets time pass, and keeps checking the hosts meanwhile. */
+  /// Lets time pass, and keeps checking the hosts meanwhile.
   void observe(Duration duration) throws IOException, InterruptedException {
     Duration end = monitor.elapsed().plus(duration);
     do {
@@ -501,7 +493,7 @@ final class MetadataCluster implements AutoCloseable {
     } while (monitor.elapsed().compareTo(end) < 0);
   }
 
-  /** Reads each host's status, and runs {@code doctor} if one has been broken for too long. */
+  /// Reads each host's status, and runs `doctor` if one has been broken for too long.
   private void checkHosts() {
     undiagnosedSinceNanos.keySet().retainAll(deployed);
     for (int host : deployed) {
@@ -528,7 +520,7 @@ final class MetadataCluster implements AutoCloseable {
     }
   }
 
-  /** Returns what is wrong with a host according to its own status, or empty if nothing is. */
+  /// Returns what is wrong with a host according to its own status, or empty if nothing is.
   private Optional<String> defect(int host) {
     if (!responsive.contains(host)) {
       return Optional.of(name(host) + " does not run");
@@ -564,7 +556,7 @@ final class MetadataCluster implements AutoCloseable {
     }
   }
 
-  /** Returns the given arguments of {@code bowline}, followed by those that reach this cluster. */
+  /// Returns the given arguments of `bowline`, followed by those that reach this cluster.
   String[] connect(String... command) {
     String addresses = deployed.stream().map(this::address).collect(Collectors.joining(","));
     String tls = ca.directory().resolve(ADMIN_IDENTITY).toString();
@@ -572,7 +564,7 @@ final class MetadataCluster implements AutoCloseable {
         .toArray(String[]::new);
   }
 
-  /** Waits until the hosts have opened their directories and groups. */
+  /// Waits until the hosts have opened their directories and groups.
   void awaitOpen(List<Integer> hosts) throws IOException, InterruptedException {
     for (int host : hosts) {
       monitor.await(
@@ -581,7 +573,7 @@ final class MetadataCluster implements AutoCloseable {
     }
   }
 
-  /** Waits for what a readiness probe checks: that the host serves in the root group. */
+  /// Waits for what a readiness probe checks: that the host serves in the root group.
   void awaitReady(int host) throws IOException, InterruptedException {
     monitor.await(
         name(host) + " to be ready",
@@ -594,7 +586,7 @@ final class MetadataCluster implements AutoCloseable {
     updateMajorities();
   }
 
-  /** Waits until every group has exactly its expected members, and all of them are healthy. */
+  /// Waits until every group has exactly its expected members, and all of them are healthy.
   void awaitHealthy() throws IOException, InterruptedException {
     monitor.await("all replicas to be healthy", this::findUnhealthyReplica);
     for (String group : groups) {
@@ -625,7 +617,7 @@ final class MetadataCluster implements AutoCloseable {
     return Optional.empty();
   }
 
-  /** A node reports a failed backup until another one succeeds (health.md, "Failing work"). */
+  /// A node reports a failed backup until another one succeeds (health.md, "Failing work").
   private void repeatFailedBackups(int host) {
     for (String group : GROUPS) {
       if (lastStatus.get(host).text(group + ".failures").matches("(.*;)?backup:.*")
@@ -656,7 +648,7 @@ final class MetadataCluster implements AutoCloseable {
     return Optional.empty();
   }
 
-  /** Checks that all replicas have the same state at a new log index, and returns its hash. */
+  /// Checks that all replicas have the same state at a new log index, and returns its hash.
   String requireEqualStates(String group) throws IOException, InterruptedException {
     Map<String, Report> hashes = new TreeMap<>();
     monitor.await(
@@ -688,7 +680,7 @@ final class MetadataCluster implements AutoCloseable {
     return Optional.empty();
   }
 
-  /** Returns the files under a directory, sorted. A running host may delete some meanwhile. */
+  /// Returns the files under a directory, sorted. A running host may delete some meanwhile.
   static Stream<File> filesUnder(Path directory) {
     File[] children = directory.toFile().listFiles();
     return children == null
@@ -698,9 +690,7 @@ final class MetadataCluster implements AutoCloseable {
             .flatMap(child -> child.isDirectory() ? filesUnder(child.toPath()) : Stream.of(child));
   }
 
-  /**
-   * Returns the host's disk use, without RocksDB's diagnostic logs, which rotate only at 16 MiB.
-   */
+  /// Returns the host's disk use, without RocksDB's diagnostic logs, which rotate only at 16 MiB.
   long diskBytes(int host) {
     return filesUnder(data(host))
         .filter(file -> !file.getName().startsWith("LOG"))
@@ -708,7 +698,7 @@ final class MetadataCluster implements AutoCloseable {
         .sum();
   }
 
-  /** Prints the counts and the result of the run, and throws its first failure, if any. */
+  /// Prints the counts and the result of the run, and throws its first failure, if any.
   void report(String where) {
     Optional<Throwable> failure = monitor.failure();
     Thread.interrupted(); // A failure interrupts this thread.
@@ -721,7 +711,7 @@ final class MetadataCluster implements AutoCloseable {
     monitor.print("PASSED in " + cpuTime().toSeconds() + " s of CPU time with " + where);
   }
 
-  /** Prints each host's last status, and makes the hosts write their threads to their logs. */
+  /// Prints each host's last status, and makes the hosts write their threads to their logs.
   private void printDiagnostics() {
     lastStatus.forEach(
         (host, status) -> monitor.print(name(host) + ": " + new TreeMap<>(status.values())));

@@ -26,18 +26,16 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
 
-/**
- * Injects overlapping faults into a healthy {@link MetadataCluster}. Each fault of an episode hits
- * other hosts. A fault ends when its cause does: a process restarts, a link returns, or space is
- * freed. Nothing here repairs a replica, so the cluster must heal by itself.
- */
+/// Injects overlapping faults into a healthy [MetadataCluster]. Each fault of an episode hits other
+/// hosts. A fault ends when its cause does: a process restarts, a link returns, or space is freed.
+/// Nothing here repairs a replica, so the cluster must heal by itself.
 final class MetadataFaults {
   enum Kind {
-    /** A leader dies between committing a put and replying, so that its client must retry. */
+    /// A leader dies between committing a put and replying, so that its client must retry.
     CRASH_BEFORE_REPLY,
     KILL,
     PAUSE,
-    /** One or two hosts are split from the others. */
+    /// One or two hosts are split from the others.
     PARTITION,
     LONG_ROUND_TRIPS,
     FLIP_BIT_WHILE_RUNNING,
@@ -47,15 +45,15 @@ final class MetadataFaults {
     UNREADABLE_DATABASE,
     FULL_DISK,
     FULL_DATABASE,
-    /** A volume has room for 0.5 to 2.5 times its databases, besides the fixed reserves. */
+    /// A volume has room for 0.5 to 2.5 times its databases, besides the fixed reserves.
     TIGHT_VOLUME,
     KILL_ARCHIVER,
     WIPE_HOST,
-    /** The list gains or loses hosts, and one host may get an invalid file at first. */
+    /// The list gains or loses hosts, and one host may get an invalid file at first.
     EDIT_HOSTS,
     RENEW_CERTIFICATES;
 
-    /** An episode has at most one such fault, because two could destroy a majority. */
+    /// An episode has at most one such fault, because two could destroy a majority.
     boolean destroysData() {
       return failsReads()
           || Set.of(FLIP_BIT_WHILE_RUNNING, FLIP_BIT_WHILE_STOPPED, CORRUPT_DATABASE, WIPE_HOST)
@@ -82,15 +80,15 @@ final class MetadataFaults {
   private static final String ROOT_GROUP = MetadataCluster.ROOT_GROUP;
   private static final Duration TRAFFIC_DELAY = Duration.ofMillis(250);
 
-  /** A segment's first block follows a header of one page. */
+  /// A segment's first block follows a header of one page.
   private static final int FIRST_BLOCK_OFFSET = 4096;
 
   private static final int BLOCK_HEADER_BYTES = 48;
 
-  /** Snapshots, tables and identity files start with at least this many checksummed bytes. */
+  /// Snapshots, tables and identity files start with at least this many checksummed bytes.
   private static final int CHECKSUMMED_BYTES = 72;
 
-  /** The space that snapshots leave to a database and to the log (overload.md, "Full disk"). */
+  /// The space that snapshots leave to a database and to the log (overload.md, "Full disk").
   private static final long RESERVED_BYTES = (4 << 20) + 2 * MetadataHost.SEGMENT_BYTES;
 
   private final MetadataCluster cluster;
@@ -99,16 +97,16 @@ final class MetadataFaults {
   private final MetadataArchive archive;
   private final ChaosMonitor monitor;
 
-  /** Seeded again for each fault, so that retries do not change the choices of later faults. */
+  /// Seeded again for each fault, so that retries do not change the choices of later faults.
   private final Random random = new Random();
 
-  /** The hosts that no fault of the current episode has hit, in random order. */
+  /// The hosts that no fault of the current episode has hit, in random order.
   private final List<Integer> spared = new ArrayList<>();
 
-  /** The steps that end the current faults. */
+  /// The steps that end the current faults.
   private final List<Step> endings = new ArrayList<>();
 
-  /** The checks that the current faults have healed. They run after all faults have ended. */
+  /// The checks that the current faults have healed. They run after all faults have ended.
   private final List<Step> checks = new ArrayList<>();
 
   private boolean isMovingReplicas;
@@ -127,7 +125,7 @@ final class MetadataFaults {
     this.monitor = monitor;
   }
 
-  /** Begins the faults in turn, lets all of them last for a time, and ends them in random order. */
+  /// Begins the faults in turn, lets all of them last for a time, and ends them in random order.
   void runEpisode(List<Kind> kinds, Duration overlap, long seed)
       throws IOException, InterruptedException {
     Random episode = new Random(seed);
@@ -216,7 +214,7 @@ final class MetadataFaults {
     }
   }
 
-  /** Aims the fault at a leader. If the transfer fails, the fault hits a follower. */
+  /// Aims the fault at a leader. If the transfer fails, the fault hits a follower.
   private void tryToLead(int host, String group) {
     if (cluster.hasMajority(group) && cluster.votersOf(group).contains(host)) {
       int leader = cluster.leader(group).orElse(-1);
@@ -228,7 +226,7 @@ final class MetadataFaults {
     }
   }
 
-  /** Takes the host out of the healthy majority until it serves again after the given ending. */
+  /// Takes the host out of the healthy majority until it serves again after the given ending.
   private void impairUntil(int host, Step ending) {
     cluster.impair(host);
     endings.add(() -> {
@@ -243,7 +241,7 @@ final class MetadataFaults {
     }
   }
 
-  /** Writes until the condition holds. Gives up if other faults have taken the majority. */
+  /// Writes until the condition holds. Gives up if other faults have taken the majority.
   private void growLogUntil(String group, String goal, ChaosMonitor.Condition condition)
       throws IOException, InterruptedException {
     monitor.await(
@@ -286,7 +284,7 @@ final class MetadataFaults {
     });
   }
 
-  /** Distance impairs no host, so calls must still succeed. */
+  /// Distance impairs no host, so calls must still succeed.
   private void delayTraffic() {
     Thread delayer =
         Thread.ofPlatform()
@@ -308,7 +306,7 @@ final class MetadataFaults {
     });
   }
 
-  /** The host must repair the file by itself (damaged-log.md, "Repair while running"). */
+  /// The host must repair the file by itself (damaged-log.md, "Repair while running").
   private void flipBitWhileRunning(int host) throws IOException, InterruptedException {
     long repaired = cluster.status(host).number("repaired");
     cluster.impair(host);
@@ -337,7 +335,7 @@ final class MetadataFaults {
     flipBit(files.isEmpty() ? directory.resolve("identity") : pick(files));
   }
 
-  /** Waits for a whole pass of the scrubber. Returns whether it has repaired a further file. */
+  /// Waits for a whole pass of the scrubber. Returns whether it has repaired a further file.
   private boolean awaitScrub(int host, long repaired) throws IOException, InterruptedException {
     // The second pass from now is the first that is sure to have begun after the flip.
     long passes = cluster.status(host).number("scrubPasses") + 2;
@@ -352,7 +350,7 @@ final class MetadataFaults {
     return cluster.status(host).number("repaired") > repaired;
   }
 
-  /** The host must get its data from the leaders (damaged-log.md, "Rebuild from peers"). */
+  /// The host must get its data from the leaders (damaged-log.md, "Rebuild from peers").
   private void flipBitWhileStopped(int host) throws IOException, InterruptedException {
     Set<String> old = new HashSet<>(restartWithCorruptLog(host));
     // The kill may interrupt the deletion of the oldest segment, which the next start then ignores.
@@ -376,7 +374,7 @@ final class MetadataFaults {
             }));
   }
 
-  /** Returns the incarnations that the host should lose. */
+  /// Returns the incarnations that the host should lose.
   private Set<String> restartWithCorruptLog(int host) throws IOException, InterruptedException {
     awaitSealedSegments(host);
     cluster.kill(host);
@@ -394,7 +392,7 @@ final class MetadataFaults {
     return hostDirectory(host).resolve("set-aside");
   }
 
-  /** The replica must get the leader's snapshot (damaged-database.md, "What the node does"). */
+  /// The replica must get the leader's snapshot (damaged-database.md, "What the node does").
   private void corruptDatabase(int host, String group) throws IOException, InterruptedException {
     List<Path> tables = awaitTables(host, group);
     cluster.impair(host);
@@ -428,7 +426,7 @@ final class MetadataFaults {
         "table");
   }
 
-  /** The host must replace the file without a restart, as if it were corrupt. */
+  /// The host must replace the file without a restart, as if it were corrupt.
   private void failReads(int host, FileLister candidates, String type)
       throws IOException, InterruptedException {
     Deque<UnreadableFile> injected = new ArrayDeque<>();
@@ -467,7 +465,7 @@ final class MetadataFaults {
     return sealedSegments(host);
   }
 
-  /** Returns all segments, oldest first, except the newest and the spare, which has number 0. */
+  /// Returns all segments, oldest first, except the newest and the spare, which has number 0.
   private List<Path> sealedSegments(int host) {
     List<Path> segments =
         MetadataCluster.filesUnder(hostDirectory(host).resolve("log"))
@@ -503,7 +501,7 @@ final class MetadataFaults {
     }
   }
 
-  /** Returns the size of a segment's first block without its padding, which has no checksum. */
+  /// Returns the size of a segment's first block without its padding, which has no checksum.
   private static int firstBlockBytes(FileChannel segment) throws IOException {
     ByteBuffer recordBytes = ByteBuffer.allocate(Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
     segment.read(recordBytes, FIRST_BLOCK_OFFSET + Integer.BYTES);
@@ -515,7 +513,7 @@ final class MetadataFaults {
     return MetadataHost.hostDirectory(cluster.data(host));
   }
 
-  /** The host must resume without a restart when it has space again (overload.md, "Full disk"). */
+  /// The host must resume without a restart when it has space again (overload.md, "Full disk").
   private void fillDisk(int host) throws IOException, InterruptedException {
     impairUntil(host, () -> cluster.ask(host, "disk " + FillableDisk.Mode.FREE));
     cluster.ask(host, "disk " + FillableDisk.Mode.FULL);
@@ -534,7 +532,7 @@ final class MetadataFaults {
     awaitFullDiskReport(host);
   }
 
-  /** A backup needs a copy of the state, which must either fit or be refused without harm. */
+  /// A backup needs a copy of the state, which must either fit or be refused without harm.
   private void limitVolume(int host, String group) {
     impairUntil(host, () -> cluster.ask(host, "enlarge-volume"));
     long state =
@@ -566,7 +564,7 @@ final class MetadataFaults {
         });
   }
 
-  /** The host restarts at once, so its replacement overlaps the other faults. */
+  /// The host restarts at once, so its replacement overlaps the other faults.
   private void wipe(int host) throws IOException, InterruptedException {
     Set<String> old = cluster.wipe(host);
     cluster.start(host);
@@ -579,7 +577,7 @@ final class MetadataFaults {
     });
   }
 
-  /** Unlisted hosts keep running, as learners of the root group. */
+  /// Unlisted hosts keep running, as learners of the root group.
   private void editHosts(int host) throws IOException {
     List<Integer> hosts = new ArrayList<>(IntStream.range(0, cluster.size()).boxed().toList());
     List<Integer> next;
@@ -596,7 +594,7 @@ final class MetadataFaults {
     }
   }
 
-  /** Follows security.md, "Renew certificates", and then makes the hosts use the new ones. */
+  /// Follows security.md, "Renew certificates", and then makes the hosts use the new ones.
   private void renewCertificates() throws IOException {
     int days = renewals++ % 2 == 0 ? 60 : 90; // The lifetime shows which certificate is in use.
     cluster.issueCertificates(days);

@@ -17,11 +17,9 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * Replaces the oldest of a few placed groups in each episode, and writes to them. A call that a
- * fault defeats is repeated, as the manual says. A live group must keep its acknowledged writes,
- * and a destroyed group must never return on any host.
- */
+/// Replaces the oldest of a few placed groups in each episode, and writes to them. A call that a
+/// fault defeats is repeated, as the manual says. A live group must keep its acknowledged writes,
+/// and a destroyed group must never return on any host.
 final class MetadataGroups {
   private static final int LIVE_GROUPS = 2;
 
@@ -38,7 +36,7 @@ final class MetadataGroups {
   private final MetadataCluster cluster;
   private final ChaosMonitor monitor;
 
-  /** Oldest first. */
+  /// Oldest first.
   private final Deque<Group> live = new ArrayDeque<>();
 
   private final List<String> destroyed = new ArrayList<>();
@@ -62,7 +60,7 @@ final class MetadataGroups {
     }
   }
 
-  /** Makes one attempt at each call, on a host that runs, and at a write to each group. */
+  /// Makes one attempt at each call, on a host that runs, and at a write to each group.
   void changeDuringFaults(int host) throws InterruptedException {
     if (!hasChangedInEpisode) {
       hasChangedInEpisode = true;
@@ -76,7 +74,7 @@ final class MetadataGroups {
     }
   }
 
-  /** Completes the calls, and writes to each group. All faults must have ended. */
+  /// Completes the calls, and writes to each group. All faults must have ended.
   void finishChanges(int host) throws IOException, InterruptedException {
     hasChangedInEpisode = false;
     monitor.await(
@@ -120,7 +118,7 @@ final class MetadataGroups {
     }
   }
 
-  /** Checks the live and the destroyed groups. The cluster must be healthy. */
+  /// Checks the live and the destroyed groups. The cluster must be healthy.
   void verify() throws IOException, InterruptedException {
     for (Group group : live) {
       try (RaftClient<Command, Result> client = cluster.clientBuilder(group.name).open()) {

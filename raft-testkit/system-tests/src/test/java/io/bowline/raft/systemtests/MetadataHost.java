@@ -66,27 +66,23 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/**
- * Main class of a host that runs groups of the RocksDB metadata service under autopilot, with
- * mutual TLS and a host directory. It starts in the same way every time. Its parent sends it
- * requests, one per line, none of which repairs anything.
- *
- * <p>It takes the arguments of {@link ChaosNode}, and these:
- *
- * <ul>
- *   <li>{@code tls}: the directory of its certificate;
- *   <li>{@code hosts}: its file with the list of hosts;
- *   <li>{@code voters} and {@code dropAfterSeconds}: the settings of autopilot.
- * </ul>
- */
+/// Main class of a host that runs groups of the RocksDB metadata service under autopilot, with
+/// mutual TLS and a host directory. It starts in the same way every time. Its parent sends it
+/// requests, one per line, none of which repairs anything.
+///
+/// It takes the arguments of [ChaosNode], and these:
+///
+/// - `tls`: the directory of its certificate;
+/// - `hosts`: its file with the list of hosts;
+/// - `voters` and `dropAfterSeconds`: the settings of autopilot.
 final class MetadataHost {
   static final String CLUSTER = "metadata";
   static final String OK = "ok";
 
-  /** The group that has a replica on every host. Autopilot places the others. */
+  /// The group that has a replica on every host. Autopilot places the others.
   static final String ROOT_GROUP = "root";
 
-  /** Long, so that a busy machine causes few elections. */
+  /// Long, so that a busy machine causes few elections.
   static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(3);
 
   // Small limits make a modest load fill the caches, trim the history and compact the log.
@@ -96,10 +92,10 @@ final class MetadataHost {
   private static final long TAIL_CACHE_BYTES = 128 << 10;
   private static final long DATABASE_MEMORY_BYTES = 16 << 20;
 
-  /** Limits each operator's call. The parent repeats a call that has timed out. */
+  /// Limits each operator's call. The parent repeats a call that has timed out.
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(20);
 
-  /** Limits the calls that are made during faults, and that may therefore wait in vain. */
+  /// Limits the calls that are made during faults, and that may therefore wait in vain.
   static final Duration SHORT_TIMEOUT = Duration.ofSeconds(5);
 
   private final Path data;
@@ -116,10 +112,10 @@ final class MetadataHost {
   private volatile boolean isOpen;
   private volatile String haltedBecause = "";
 
-  /** The size of the volume that the host directory and the databases share, or 0 for no limit. */
+  /// The size of the volume that the host directory and the databases share, or 0 for no limit.
   private volatile long volumeBytes;
 
-  /** The group whose next put ends this process, or empty. */
+  /// The group whose next put ends this process, or empty.
   private volatile String crashGroup = "";
 
   private MetadataHost(NodeArguments arguments) throws RaftException {
@@ -164,7 +160,7 @@ final class MetadataHost {
     return data.resolve("raft");
   }
 
-  /** Returns the file that shows that the process ended because of a {@code crash} request. */
+  /// Returns the file that shows that the process ended because of a `crash` request.
   static Path crashMarker(Path data) {
     return data.resolve("crashed");
   }
@@ -173,7 +169,7 @@ final class MetadataHost {
     return data.resolve("database-" + group);
   }
 
-  /** RocksDB's files count too, although only Bowline's own writes can be refused. */
+  /// RocksDB's files count too, although only Bowline's own writes can be refused.
   private long freeBytes() {
     long size = volumeBytes;
     return size == 0 ? Long.MAX_VALUE : Math.max(0, size - usedBytes());
@@ -279,7 +275,7 @@ final class MetadataHost {
     return isDone ? OK : outcome.toString();
   }
 
-  /** Returns the host's status. The values of a group have its name and a dot as their prefix. */
+  /// Returns the host's status. The values of a group have its name and a dot as their prefix.
   private String status() {
     Map<String, Object> values = new LinkedHashMap<>();
     ScrubStatus scrub = host.scrubStatus();
@@ -377,7 +373,7 @@ final class MetadataHost {
     return value.toString().replace(' ', '_');
   }
 
-  /** The service, with a crash point after a put has committed and before its reply is sent. */
+  /// The service, with a crash point after a put has committed and before its reply is sent.
   private final class CrashingService extends MetadataService {
     private final String group;
 
@@ -400,7 +396,7 @@ final class MetadataHost {
     }
   }
 
-  /** Keeps one database open for each replica, and counts the replicas' events. */
+  /// Keeps one database open for each replica, and counts the replicas' events.
   private final class Factory implements GroupFactory, RaftListener {
     @Override
     public GroupBuilder<?, ?> describe(RaftHost owner, GroupId group) {

@@ -34,27 +34,23 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
-/**
- * The clients of one group of the metadata service, each with a thread of its own. Two watchers
- * feed a {@link ChangeStreamChecker}. The writers depend on the kind of group:
- *
- * <ul>
- *   <li>In a busy group, three writers share a register, and set keys with TTLs. After a fixed
- *       number of calls, the register's history is checked for linearizability and a new register
- *       takes its place, which bounds the memory and the search.
- *   <li>In a sparse group, one writer sets a TTL, waits for the expiry and then idles. The group
- *       therefore quiesces, and only the leader's tick can fire a timer.
- * </ul>
- *
- * <p>A call may fail only if the group lacked a healthy majority at some time during the call.
- */
+/// The clients of one group of the metadata service, each with a thread of its own. Two watchers
+/// feed a [ChangeStreamChecker]. The writers depend on the kind of group:
+///
+/// - In a busy group, three writers share a register, and set keys with TTLs. After a fixed number
+///   of calls, the register's history is checked for linearizability and a new register takes its
+///   place, which bounds the memory and the search.
+/// - In a sparse group, one writer sets a TTL, waits for the expiry and then idles. The group
+///   therefore quiesces, and only the leader's tick can fire a timer.
+///
+/// A call may fail only if the group lacked a healthy majority at some time during the call.
 final class MetadataWorkload implements AutoCloseable {
   private static final int WRITERS = 3;
   private static final int CALLS_PER_REGISTER = 60;
   private static final int CHANGES_PER_CHECKPOINT = 50;
   private static final String ABSENT = "absent";
 
-  /** Longer than {@link ChaosMonitor#TIMEOUT}, so that a watch that is not woken fails the run. */
+  /// Longer than [ChaosMonitor#TIMEOUT], so that a watch that is not woken fails the run.
   private static final Duration WATCH_WAIT = Duration.ofMinutes(5);
 
   private static final class Register {
@@ -62,7 +58,7 @@ final class MetadataWorkload implements AutoCloseable {
     final HistoryRecorder<Call, String> recorder = new HistoryRecorder<>();
     final AtomicInteger finishedCalls = new AtomicInteger();
 
-    /** A recent version, which a compare-and-set expects. */
+    /// A recent version, which a compare-and-set expects.
     volatile Version lastSeen;
 
     int startedCalls; // guarded by the workload
@@ -205,7 +201,7 @@ final class MetadataWorkload implements AutoCloseable {
     }
   }
 
-  /** Sets a key with a TTL. Half of the puts use a few shared keys, and so renew their timers. */
+  /// Sets a key with a TTL. Half of the puts use a few shared keys, and so renew their timers.
   private void putLease(RaftClient<Command, Result> client, Random random)
       throws InterruptedException {
     String value = nextValue();
@@ -344,9 +340,7 @@ final class MetadataWorkload implements AutoCloseable {
     return "v" + serial.incrementAndGet();
   }
 
-  /**
-   * Adds about 48 KB to the log without changing the state, or less if the group is unavailable.
-   */
+  /// Adds about 48 KB to the log without changing the state, or less if the group is unavailable.
   void growLog() throws InterruptedException {
     Put conflicting = new Put("padding", "x".repeat(6_000), null, Long.MAX_VALUE);
     int written = 0;
@@ -355,14 +349,14 @@ final class MetadataWorkload implements AutoCloseable {
     }
   }
 
-  /** Waits until the writers have had two more puts acknowledged. */
+  /// Waits until the writers have had two more puts acknowledged.
   void awaitWrites() throws IOException, InterruptedException {
     long target = acknowledgedPuts.get() + 2;
     monitor.await(
         "writes in group " + group, () -> unless(acknowledgedPuts.get() >= target, checker));
   }
 
-  /** Returns a condition that holds after a further put has been acknowledged and a timer fired. */
+  /// Returns a condition that holds after a further put has been acknowledged and a timer fired.
   ChaosMonitor.Condition progress() {
     long puts = acknowledgedPuts.get();
     long expiries = checker.expiries();
@@ -371,7 +365,7 @@ final class MetadataWorkload implements AutoCloseable {
             .or(() -> unless(checker.expiries() > expiries, "no timer fires; " + checker));
   }
 
-  /** Waits until both watches and the leader's publisher have reached the current revision. */
+  /// Waits until both watches and the leader's publisher have reached the current revision.
   void awaitWatchers() throws IOException, InterruptedException {
     AtomicLong revision = new AtomicLong();
     monitor.await(
@@ -392,7 +386,7 @@ final class MetadataWorkload implements AutoCloseable {
         });
   }
 
-  /** Submits a tick, which reveals the revision at a known log index. */
+  /// Submits a tick, which reveals the revision at a known log index.
   MetadataArchive.Checkpoint checkpoint() throws InterruptedException {
     Outcome<Result> tick = probe.submitAndWait(new MetadataApi.Tick());
     long revision = tick.orElseThrow().revision();
@@ -409,7 +403,7 @@ final class MetadataWorkload implements AutoCloseable {
     writing = false;
   }
 
-  /** After {@link #stopWriting}, checks the remaining calls and waits for all timers. */
+  /// After [#stopWriting], checks the remaining calls and waits for all timers.
   void finish() throws IOException, InterruptedException {
     monitor.await(
         "the writers of group " + group + " to stop",

@@ -25,10 +25,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/**
- * Deploys each mistaken release of {@link ReleaseHost} on three processes, and checks that it is
- * stopped before the raise, and that neither a rollback nor the runbooks lose a row.
- */
+/// Deploys each mistaken release of [ReleaseHost] on three processes, and checks that it is stopped
+/// before the raise, and that neither a rollback nor the runbooks lose a row.
 @Tag("long")
 @Isolated
 @Timeout(900)
@@ -196,7 +194,7 @@ class MistakenReleaseTest {
     startNewGroup();
   }
 
-  /** Runs the first command of a runbook's section, with this cluster's names and addresses. */
+  /// Runs the first command of a runbook's section, with this cluster's names and addresses.
   private BowlineCli.Result follow(String page, String heading, int host, Map<String, String> names)
       throws Exception {
     Matcher command =
@@ -318,7 +316,7 @@ class MistakenReleaseTest {
     }
   }
 
-  /** Fails if {@code doctor} passes even once, because a rollout would then continue. */
+  /// Fails if `doctor` passes even once, because a rollout would then continue.
   private void awaitFinding(String... words) {
     await()
         .atMost(TIMEOUT)

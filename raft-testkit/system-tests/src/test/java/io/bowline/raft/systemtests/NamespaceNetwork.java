@@ -12,11 +12,9 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
-/**
- * Puts each node in its own Linux network namespace, connected by a bridge. Partitions use
- * blackhole routes. One-way loss sends frames to an unused MAC address, so that neither end sees an
- * error. Needs root and iproute2.
- */
+/// Puts each node in its own Linux network namespace, connected by a bridge. Partitions use
+/// blackhole routes. One-way loss sends frames to an unused MAC address, so that neither end sees
+/// an error. Needs root and iproute2.
 final class NamespaceNetwork implements Network {
   private static final String UNUSED_MAC = "02:00:00:00:61:ff";
   private static final Path NETNS_CONFIG = Path.of("/etc/netns");
@@ -25,7 +23,7 @@ final class NamespaceNetwork implements Network {
 
   static final int PORT = 7100;
 
-  /** Part of every name and address, so that tests in one JVM can run at the same time. */
+  /// Part of every name and address, so that tests in one JVM can run at the same time.
   private final int id = INSTANCES.getAndIncrement() % 100;
 
   private final String bridge = "bowline" + id + "-br";
@@ -57,7 +55,7 @@ final class NamespaceNetwork implements Network {
     restoreAllLinks();
   }
 
-  /** Returns whether this process can create network namespaces. */
+  /// Returns whether this process can create network namespaces.
   static boolean isSupported() {
     return IS_SUPPORTED;
   }
@@ -109,19 +107,19 @@ final class NamespaceNetwork implements Network {
     }
   }
 
-  /** Silently drops all packets from {@code node} to {@code peer}. */
+  /// Silently drops all packets from `node` to `peer`.
   void drop(int node, int peer) throws IOException {
     setArpEntry(node, host(peer), UNUSED_MAC);
   }
 
-  /** Restores delivery from {@code node} to {@code peer}. */
+  /// Restores delivery from `node` to `peer`.
   void restoreLink(int node, int peer) throws IOException {
     if (node != peer) {
       setArpEntry(node, host(peer), mac(peer));
     }
   }
 
-  /** Silently drops all packets between the node and its peers, in both directions. */
+  /// Silently drops all packets between the node and its peers, in both directions.
   void dropPeerTraffic(int node) throws IOException {
     for (int peer = 0; peer < size; peer++) {
       if (peer != node) {
@@ -131,27 +129,25 @@ final class NamespaceNetwork implements Network {
     }
   }
 
-  /** Detaches the node from the bridge, silently cutting it off from both peers and clients. */
+  /// Detaches the node from the bridge, silently cutting it off from both peers and clients.
   void unplug(int node) throws IOException {
     run("ip link set " + outside(node) + " nomaster");
   }
 
-  /** Reattaches the node to the bridge. */
+  /// Reattaches the node to the bridge.
   void plug(int node) throws IOException {
     run("ip link set " + outside(node) + " master " + bridge);
   }
 
-  /** Limits the node's inbound bandwidth, queueing up to {@code queueSeconds} of traffic. */
+  /// Limits the node's inbound bandwidth, queueing up to `queueSeconds` of traffic.
   void throttle(int node, long bytesPerSecond, int queueSeconds) throws IOException {
     String line =
         " rate " + 8 * bytesPerSecond + " burst 16k limit " + bytesPerSecond * queueSeconds;
     run("tc qdisc replace dev " + outside(node) + " root tbf" + line);
   }
 
-  /**
-   * Sets the TCP congestion control algorithm for new connections. Reno fills a queue until packets
-   * are lost; CUBIC and BBR usually back off earlier.
-   */
+  /// Sets the TCP congestion control algorithm for new connections. Reno fills a queue until
+  /// packets are lost; CUBIC and BBR usually back off earlier.
   void congestionControl(String name) throws IOException {
     for (int node = 0; node < size; node++) {
       String route = subnetPrefix + "0/24 dev " + inside(node);
@@ -159,7 +155,7 @@ final class NamespaceNetwork implements Network {
     }
   }
 
-  /** Undoes {@link #drop} on every link. */
+  /// Undoes [#drop] on every link.
   void restoreAllLinks() throws IOException {
     for (int node = 0; node < size; node++) {
       for (int peer = 0; peer < size; peer++) {
@@ -173,7 +169,7 @@ final class NamespaceNetwork implements Network {
     run("ip -n " + name(node) + " neigh replace " + host + " lladdr " + mac + where);
   }
 
-  /** Gives the node a new IP address. Its process must be stopped. */
+  /// Gives the node a new IP address. Its process must be stopped.
   void move(int node) throws IOException {
     String device = " dev " + inside(node);
     run("ip -n " + name(node) + " addr del " + host(node) + "/24" + device);
@@ -184,9 +180,7 @@ final class NamespaceNetwork implements Network {
     }
   }
 
-  /**
-   * Sets the node's {@code /etc/hosts}. Processes started after the first call also see updates.
-   */
+  /// Sets the node's `/etc/hosts`. Processes started after the first call also see updates.
   void writeHostsFile(int node, Map<String, String> addresses) throws IOException {
     StringBuilder lines = new StringBuilder("127.0.0.1 localhost\n");
     addresses.forEach((name, address) -> lines.append(address + " " + name + "\n"));
@@ -195,7 +189,7 @@ final class NamespaceNetwork implements Network {
     Files.writeString(NETNS_CONFIG.resolve(name(node)).resolve("hosts"), lines);
   }
 
-  /** Makes new processes in the node's namespace use a DNS server that never responds. */
+  /// Makes new processes in the node's namespace use a DNS server that never responds.
   void useUnresponsiveDns(int node) throws IOException {
     Files.createDirectories(NETNS_CONFIG.resolve(name(node)));
     String deadServer = subnetPrefix + "253";
@@ -204,12 +198,10 @@ final class NamespaceNetwork implements Network {
     setArpEntry(node, deadServer, UNUSED_MAC);
   }
 
-  /**
-   * Imitates a firewall's idle timeout: silently blackholes connections that have received nothing
-   * for the given time.
-   *
-   * @return the number of connection endpoints newly blackholed
-   */
+  /// Imitates a firewall's idle timeout: silently blackholes connections that have received nothing
+  /// for the given time.
+  ///
+  /// @return the number of connection endpoints newly blackholed
   int dropIdleConnections(Duration idleTimeout) throws IOException {
     int dropped = 0;
     for (int node = 0; node < size; node++) {
@@ -248,17 +240,17 @@ final class NamespaceNetwork implements Network {
     return "bowline" + id + "-n" + node;
   }
 
-  /** Returns the end of the node's virtual Ethernet link that is attached to the bridge. */
+  /// Returns the end of the node's virtual Ethernet link that is attached to the bridge.
   private String outside(int node) {
     return "bowline" + id + "-o" + node;
   }
 
-  /** Returns the end of the node's virtual Ethernet link that is inside its namespace. */
+  /// Returns the end of the node's virtual Ethernet link that is inside its namespace.
   private String inside(int node) {
     return "bowline" + id + "-i" + node;
   }
 
-  /** Returns the node's IP address. */
+  /// Returns the node's IP address.
   String host(int node) {
     return subnetPrefix + hosts[node];
   }

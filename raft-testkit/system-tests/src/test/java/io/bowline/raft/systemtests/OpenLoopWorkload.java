@@ -19,10 +19,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongPredicate;
 import java.util.stream.Stream;
 
-/**
- * An open-loop workload in which clients each increment their own counter with 32-byte commands. A
- * reply carries the new count, so each client must receive every number exactly once.
- */
+/// An open-loop workload in which clients each increment their own counter with 32-byte commands. A
+/// reply carries the new count, so each client must receive every number exactly once.
 final class OpenLoopWorkload implements AutoCloseable {
   private static final int CLIENTS = 16;
 
@@ -33,12 +31,12 @@ final class OpenLoopWorkload implements AutoCloseable {
   private final List<Caller> callers = new ArrayList<>();
   private final StolenTime stolenTime = new StolenTime();
 
-  /** The completed calls. Empty unless recording, because at high rates it would fill the heap. */
+  /// The completed calls. Empty unless recording, because at high rates it would fill the heap.
   private final Queue<Call> calls = new ConcurrentLinkedQueue<>();
 
   private final boolean isRecording;
 
-  /** Creates sixteen clients, which make no calls until a rate is set. */
+  /// Creates sixteen clients, which make no calls until a rate is set.
   OpenLoopWorkload(List<String> addresses) {
     this(addresses, CLIENTS, false);
   }
@@ -50,14 +48,14 @@ final class OpenLoopWorkload implements AutoCloseable {
     }
   }
 
-  /** Starts one client at the given rate, and records the latency and outcome of each call. */
+  /// Starts one client at the given rate, and records the latency and outcome of each call.
   static OpenLoopWorkload recording(List<String> addresses, int perSecond) {
     OpenLoopWorkload workload = new OpenLoopWorkload(addresses, 1, true);
     workload.driver.rate(perSecond);
     return workload;
   }
 
-  /** Returns when each client has found the leader. */
+  /// Returns when each client has found the leader.
   void connect() {
     for (Caller caller : callers) {
       await()
@@ -67,20 +65,18 @@ final class OpenLoopWorkload implements AutoCloseable {
     }
   }
 
-  /** Waits until the calls of the given time from now have completed. */
+  /// Waits until the calls of the given time from now have completed.
   void runFor(Duration span) {
     driver.awaitCalls(span);
   }
 
-  /** Returns the longest gap between acknowledgements since the previous call. */
+  /// Returns the longest gap between acknowledgements since the previous call.
   Duration takeGap() {
     return driver.gaps.getAndReset();
   }
 
-  /**
-   * Returns the p99 latency of the recorded calls that were sent after the given time, except in
-   * seconds with much {@link StolenTime}.
-   */
+  /// Returns the p99 latency of the recorded calls that were sent after the given time, except in
+  /// seconds with much [StolenTime].
   Duration p99Since(long nanos) {
     LongPredicate isUndisturbed = stolenTime.undisturbedSince(nanos);
     long[] latencies =
@@ -106,7 +102,7 @@ final class OpenLoopWorkload implements AutoCloseable {
     return calls.stream().filter(call -> call.sentNanos() - nanos > 0);
   }
 
-  /** Stops the load and asserts that every call was committed and applied exactly once. */
+  /// Stops the load and asserts that every call was committed and applied exactly once.
   void stopAndVerify() throws InterruptedException {
     driver.drain();
     assertThat(driver.failed.sum()).as("failed calls (last: %s)", driver.lastFailure()).isZero();

@@ -18,10 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/**
- * Tests nodes that run out of memory because the commands in flight are together larger than a
- * node's memory.
- */
+/// Tests nodes that run out of memory because the commands in flight are together larger than a
+/// node's memory.
 @Tag("long")
 @Timeout(300)
 @Isolated
@@ -31,7 +29,7 @@ class OutOfMemoryUnderLoadTest {
 
   private volatile String lastRefusal = "";
 
-  /** A node that runs out of memory must halt, log the cause and recover on restart. */
+  /// A node that runs out of memory must halt, log the cause and recover on restart.
   @Test
   void outOfMemoryIsReportedAndLosesNoCommand() throws Exception {
     try (ChaosCluster cluster =
@@ -83,7 +81,7 @@ class OutOfMemoryUnderLoadTest {
     return outcome;
   }
 
-  /** Restarts halted nodes, asserting that each ran out of memory. Returns the number restarted. */
+  /// Restarts halted nodes, asserting that each ran out of memory. Returns the number restarted.
   private static int restartHaltedNodes(ChaosCluster cluster) throws Exception {
     int started = 0;
     for (int node = 0; node < ChaosCluster.SIZE; node++) {

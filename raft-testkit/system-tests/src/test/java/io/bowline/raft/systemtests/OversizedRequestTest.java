@@ -38,11 +38,9 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/**
- * Sends requests that no member could survive to three processes whose table is larger than their
- * heap. Needs an idle machine: if garbage collections pause the leader for a second, the client
- * takes it for dead.
- */
+/// Sends requests that no member could survive to three processes whose table is larger than their
+/// heap. Needs an idle machine: if garbage collections pause the leader for a second, the client
+/// takes it for dead.
 @Tag("long")
 @Timeout(900)
 @Isolated
@@ -103,7 +101,7 @@ class OversizedRequestTest {
     return CommandType.of(name, Codec.int64(), Codec.int64());
   }
 
-  /** Recurses for ever if the row exists. */
+  /// Recurses for ever if the row exists.
   private static long depth(RocksView view, long key) {
     return view.get(ROWS, key).isPresent() ? 1 + depth(view, key) : 0;
   }

@@ -14,10 +14,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/**
- * Disrupts the link between the leader and one follower while the third node can reach both. The
- * leader must not change, and the follower must catch up soon after the link recovers.
- */
+/// Disrupts the link between the leader and one follower while the third node can reach both. The
+/// leader must not change, and the follower must catch up soon after the link recovers.
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Execution(ExecutionMode.CONCURRENT)
@@ -29,7 +27,7 @@ class PartialPartitionTest {
     assumeTrue(NamespaceNetwork.isSupported(), "needs root and iproute2");
   }
 
-  /** A fault injected into the link between leader and follower while the writes run. */
+  /// A fault injected into the link between leader and follower while the writes run.
   @FunctionalInterface
   private interface LinkFault {
     void inject(NamespaceNetwork network, int leader, int follower, OpenLoopWorkload writes)

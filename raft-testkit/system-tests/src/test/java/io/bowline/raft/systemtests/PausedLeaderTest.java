@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Freezes the leader with SIGSTOP, so that it resumes unaware that it has been replaced. */
+/// Freezes the leader with SIGSTOP, so that it resumes unaware that it has been replaced.
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @Tag("slow")
 @Isolated

@@ -37,20 +37,18 @@ import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.locks.LockSupport;
 
-/**
- * Main class of a node whose small log makes it sync and compact several times a second. Its
- * memtables never fill, so only a sync makes the database durable. It does not rebuild from its
- * peers, which would hide a loss. It takes the {@link NodeArguments}, and {@code sync=skipped},
- * which plants a missing fsync. After the line {@code stall}, no write of its log ends.
- */
+/// Main class of a node whose small log makes it sync and compact several times a second. Its
+/// memtables never fill, so only a sync makes the database durable. It does not rebuild from its
+/// peers, which would hide a loss. It takes the [NodeArguments], and `sync=skipped`, which plants a
+/// missing fsync. After the line `stall`, no write of its log ends.
 final class PowerCutHost {
   static final GroupId GROUP = GroupId.of("writes");
 
-  /** Records that the write with this ID was applied. Trailing spaces enlarge the log entry. */
+  /// Records that the write with this ID was applied. Trailing spaces enlarge the log entry.
   static final CommandType<String, Long> WRITE =
       CommandType.of("write", Codec.utf8(), Codec.int64());
 
-  /** Returns the ID of each write as often as it was applied, separated by spaces. */
+  /// Returns the ID of each write as often as it was applied, separated by spaces.
   static final QueryType<Long, String> APPLIED =
       QueryType.of("applied", Codec.int64(), Codec.utf8());
 

@@ -31,11 +31,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Cuts the power of three {@link PowerCutHost}s under load, on real file systems with real RocksDB.
- * After each cut, every acknowledged write must be there once, and the states must be equal. The
- * client survives, and retries the writes that the cut interrupted.
- */
+/// Cuts the power of three [PowerCutHost]s under load, on real file systems with real RocksDB.
+/// After each cut, every acknowledged write must be there once, and the states must be equal. The
+/// client survives, and retries the writes that the cut interrupted.
 @Tag("long")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 class PowerCutTest {
@@ -117,9 +115,7 @@ class PowerCutTest {
         });
   }
 
-  /**
-   * Cuts the power after so many writes, restarts all hosts, and returns the interrupted writes.
-   */
+  /// Cuts the power after so many writes, restarts all hosts, and returns the interrupted writes.
   private List<CompletableFuture<?>> cutPowerAfter(int writes) throws Exception {
     int target = acknowledged.size() + writes;
     isLoaded = true;

@@ -21,15 +21,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A disk that buffers unsynced writes on the heap, so that killing the process loses them as a
- * power failure would. Data reaches the real file on fsync. Creations, renames and deletions reach
- * the real directory when that directory is synced.
- */
+/// A disk that buffers unsynced writes on the heap, so that killing the process loses them as a
+/// power failure would. Data reaches the real file on fsync. Creations, renames and deletions reach
+/// the real directory when that directory is synced.
 final class PowerLossDisk implements Disk {
-  /**
-   * An unsynced directory change. {@code from} is null for a creation, {@code to} for a deletion.
-   */
+  /// An unsynced directory change. `from` is null for a creation, `to` for a deletion.
   private record Change(@Nullable Path from, @Nullable Path to, @Nullable Path staging) {}
 
   private final Disk disk;
@@ -39,12 +35,10 @@ final class PowerLossDisk implements Disk {
   private final List<Change> changes = new ArrayList<>();
   private int created;
 
-  /**
-   * Creates the disk.
-   *
-   * @param staging holds new files until their directory is synced; leftovers from an earlier
-   *     process are deleted
-   */
+  /// Creates the disk.
+  ///
+  /// @param staging holds new files until their directory is synced; leftovers from an earlier
+  ///   process are deleted
   PowerLossDisk(Disk disk, Path staging) throws IOException {
     this.disk = disk;
     this.staging = staging;
@@ -159,9 +153,9 @@ final class PowerLossDisk implements Disk {
     return String.valueOf(path.getFileName());
   }
 
-  /** A file and its writes since the last fsync. Closing the file keeps those writes. */
+  /// A file and its writes since the last fsync. Closing the file keeps those writes.
   private static final class CachedFile extends ForwardingDiskFile {
-    /** A write that has not reached the real file yet. */
+    /// A write that has not reached the real file yet.
     private record Write(long position, ByteBuffer bytes) {
       long end() {
         return position + bytes.capacity();

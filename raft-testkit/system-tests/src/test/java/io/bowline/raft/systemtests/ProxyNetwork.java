@@ -10,17 +10,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * A loopback network that injects faults by routing each node's connections to each peer through a
- * separate {@link TcpProxy}.
- */
+/// A loopback network that injects faults by routing each node's connections to each peer through a
+/// separate [TcpProxy].
 final class ProxyNetwork implements Network {
   private record Link(int from, int to) {}
 
   private final List<String> addresses;
   private final Map<Link, TcpProxy> proxies = new HashMap<>();
 
-  /** Guarded by this. */
+  /// Guarded by this.
   private final Set<TcpProxy> partitioned = new HashSet<>();
 
   ProxyNetwork(int size) throws IOException {
@@ -65,7 +63,7 @@ final class ProxyNetwork implements Network {
     split(Set.of(node));
   }
 
-  /** Partitions these nodes from all others. Clients can still reach every node. */
+  /// Partitions these nodes from all others. Clients can still reach every node.
   synchronized void split(Set<Integer> side) {
     proxies.forEach((link, proxy) -> {
       if (side.contains(link.from()) != side.contains(link.to())) {
@@ -75,10 +73,8 @@ final class ProxyNetwork implements Network {
     });
   }
 
-  /**
-   * Holds back all traffic between nodes for the given time, and then delivers it, except across a
-   * partition. Repeated calls imitate a long and uneven round trip.
-   */
+  /// Holds back all traffic between nodes for the given time, and then delivers it, except across a
+  /// partition. Repeated calls imitate a long and uneven round trip.
   void delayTraffic(Duration delay) throws InterruptedException {
     proxies.values().forEach(TcpProxy::hold);
     try {
@@ -92,23 +88,23 @@ final class ProxyNetwork implements Network {
     }
   }
 
-  /** Closes all connections between nodes, which may reconnect at once. */
+  /// Closes all connections between nodes, which may reconnect at once.
   void cutAll() {
     proxies.values().forEach(TcpProxy::cut);
   }
 
-  /** Rejects new connections in the given direction until {@link #heal} is called. */
+  /// Rejects new connections in the given direction until [#heal] is called.
   void refuse(int from, int to) {
     proxy(from, to).refuse();
   }
 
-  /** Resets each connection between the two nodes after it has carried {@code bytes} bytes. */
+  /// Resets each connection between the two nodes after it has carried `bytes` bytes.
   void resetAfterBytes(int one, int other, long bytes) {
     proxy(one, other).resetAfterBytes(bytes);
     proxy(other, one).resetAfterBytes(bytes);
   }
 
-  /** Returns the number of connection attempts in the given direction. */
+  /// Returns the number of connection attempts in the given direction.
   int connectionAttempts(int from, int to) {
     return proxy(from, to).connectionAttempts();
   }

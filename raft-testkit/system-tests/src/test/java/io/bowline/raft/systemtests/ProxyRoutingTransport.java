@@ -14,12 +14,12 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** A transport wrapper that connects to peers through proxies and can monitor inbound messages. */
+/// A transport wrapper that connects to peers through proxies and can monitor inbound messages.
 final class ProxyRoutingTransport implements Transport {
   private final Transport transport;
   private final Map<NodeId, String> routes;
 
-  /** A monitor does not forward host messages, so it turns them off. */
+  /// A monitor does not forward host messages, so it turns them off.
   private final @Nullable InboundTrafficMonitor monitor;
 
   ProxyRoutingTransport(

@@ -27,11 +27,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/**
- * Imitates a Kubernetes headless service, which publishes a node's DNS name only once the node is
- * ready. If readiness requires a serving group, startup deadlocks because the nodes cannot resolve
- * each other. If it requires only a responsive process, the cluster forms.
- */
+/// Imitates a Kubernetes headless service, which publishes a node's DNS name only once the node is
+/// ready. If readiness requires a serving group, startup deadlocks because the nodes cannot resolve
+/// each other. If it requires only a responsive process, the cluster forms.
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Execution(ExecutionMode.CONCURRENT)
@@ -39,7 +37,7 @@ class ReadinessProbeTest {
   private static final String PROCESS = "";
   private static final String GROUP = CounterMain.GROUP.value();
 
-  /** A cluster that has not formed within this time is considered deadlocked. */
+  /// A cluster that has not formed within this time is considered deadlocked.
   private static final Duration STARTUP_TIMEOUT = Duration.ofSeconds(20);
 
   @BeforeEach
@@ -47,7 +45,7 @@ class ReadinessProbeTest {
     assumeTrue(NamespaceNetwork.isSupported(), "needs root and iproute2");
   }
 
-  /** A readiness probe that calls each node's gRPC health service. */
+  /// A readiness probe that calls each node's gRPC health service.
   private static final class Probe implements AutoCloseable {
     private final List<ManagedChannel> channels = new ArrayList<>();
 
@@ -80,10 +78,8 @@ class ReadinessProbeTest {
     }
   }
 
-  /**
-   * Publishes each node's name when it becomes ready, until all are ready or the timeout expires.
-   * Returns the ready nodes. A node can always resolve its own name.
-   */
+  /// Publishes each node's name when it becomes ready, until all are ready or the timeout expires.
+  /// Returns the ready nodes. A node can always resolve its own name.
   private static Set<Integer> publishReady(
       NamespaceNetwork network, Probe probe, String readiness, Duration timeout) {
     Set<Integer> ready = new TreeSet<>();
@@ -168,7 +164,7 @@ class ReadinessProbeTest {
     }
   }
 
-  /** Starts each node once the previous one is ready. Returns the number of nodes started. */
+  /// Starts each node once the previous one is ready. Returns the number of nodes started.
   private static int startInOrder(ChaosCluster cluster, Probe probe, String readiness)
       throws IOException {
     for (int node = 0; node < ChaosCluster.SIZE; node++) {

@@ -14,7 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** A cluster of {@link CounterMain} processes: three bootstrap the group and more can join. */
+/// A cluster of [CounterMain] processes: three bootstrap the group and more can join.
 final class ReconfigurableCluster implements AutoCloseable {
   static final Duration TIMEOUT = Duration.ofSeconds(60);
   static final int INITIAL_MEMBERS = 3;
@@ -24,7 +24,7 @@ final class ReconfigurableCluster implements AutoCloseable {
   private final List<String> flags;
   private final List<String> addresses;
 
-  /** Wipes the cluster's directory. Starts no node. */
+  /// Wipes the cluster's directory. Starts no node.
   ReconfigurableCluster(String name, List<String> flags) throws IOException {
     Path directory = Path.of("target", "changing", name);
     ProcessCluster.wipe(directory);
@@ -33,7 +33,7 @@ final class ReconfigurableCluster implements AutoCloseable {
     this.addresses = new ArrayList<>(nodes.addresses());
   }
 
-  /** Starts the initial members and waits for a leader. */
+  /// Starts the initial members and waits for a leader.
   void bootstrap() throws IOException {
     for (int node = 0; node < INITIAL_MEMBERS; node++) {
       nodes.start(node);
@@ -41,7 +41,7 @@ final class ReconfigurableCluster implements AutoCloseable {
     leader();
   }
 
-  /** Builds a node's command line. Nodes that join later are given only their own address. */
+  /// Builds a node's command line. Nodes that join later are given only their own address.
   private List<String> command(int number) {
     List<String> arguments = new ArrayList<>(List.of("serve", "--child", nodes.name(number)));
     boolean joins =
@@ -61,17 +61,17 @@ final class ReconfigurableCluster implements AutoCloseable {
     return nodes.addresses().subList(0, INITIAL_MEMBERS);
   }
 
-  /** Returns the node's ID and address in the form that console commands take. */
+  /// Returns the node's ID and address in the form that console commands take.
   String idAndAddress(int number) {
     return nodes.name(number) + " " + addresses.get(number);
   }
 
-  /** Assigns a new address, which takes effect when the node next starts. */
+  /// Assigns a new address, which takes effect when the node next starts.
   void assignNewAddress(int number) {
     addresses.set(number, "127.0.0.2:" + Ports.free(1).getFirst());
   }
 
-  /** Starts the node and waits until it has opened its group. */
+  /// Starts the node and waits until it has opened its group.
   void start(int number) throws IOException {
     nodes.start(number);
     report(number);
@@ -89,7 +89,7 @@ final class ReconfigurableCluster implements AutoCloseable {
     return AdminCommandRunner.runOnLeader(nodes, line, TIMEOUT);
   }
 
-  /** Waits until the node has applied the leader's current commit index. */
+  /// Waits until the node has applied the leader's current commit index.
   void awaitCaughtUp(int number) {
     long committed = report(leader()).number("commit");
     await().atMost(TIMEOUT).until(() -> report(number).number("applied") >= committed);

@@ -7,16 +7,12 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/**
- * Collects outage durations and checks that the median is at most two election timeouts and the
- * maximum at most four.
- */
+/// Collects outage durations and checks that the median is at most two election timeouts and the
+/// maximum at most four.
 final class RecoveryTimes {
-  /**
-   * The median outage is checked only with at least this many measurements. With fewer it is too
-   * noisy, because about one election in twenty has a split vote and needs another timeout (Raft
-   * paper, section 5.2).
-   */
+  /// The median outage is checked only with at least this many measurements. With fewer it is too
+  /// noisy, because about one election in twenty has a split vote and needs another timeout (Raft
+  /// paper, section 5.2).
   private static final int MIN_ROUNDS_FOR_MEDIAN = 10;
 
   private final String description;

@@ -22,12 +22,10 @@ import io.bowline.raft.rocksdb.TimerTable;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 
-/**
- * Main class of a host that runs one release of a service with declared tables, under autopilot. It
- * takes the {@link NodeArguments}, and {@code release}.
- */
+/// Main class of a host that runs one release of a service with declared tables, under autopilot.
+/// It takes the [NodeArguments], and `release`.
 final class ReleaseHost {
-  /** The first release, and second ones that each make one mistake. */
+  /// The first release, and second ones that each make one mistake.
   enum Release {
     FIRST,
     RENAMED_TABLE,
@@ -43,11 +41,11 @@ final class ReleaseHost {
 
   static final GroupId GROUP = GroupId.of("shop");
 
-  /** Stores an order, which touches no table that a release changes, except for the index. */
+  /// Stores an order, which touches no table that a release changes, except for the index.
   static final CommandType<Long, Long> ORDER =
       CommandType.of("order", Codec.int64(), Codec.int64());
 
-  /** Bans a customer for a day. */
+  /// Bans a customer for a day.
   static final CommandType<String, String> BAN = CommandType.of("ban", Codec.utf8(), Codec.utf8());
 
   private static final Table<Long, Long> ORDERS =

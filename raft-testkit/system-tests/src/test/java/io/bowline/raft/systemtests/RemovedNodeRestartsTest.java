@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Repeatedly restarts a removed node with its original flags, as a process supervisor would. */
+/// Repeatedly restarts a removed node with its original flags, as a process supervisor would.
 @Tag("long")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 @Execution(ExecutionMode.CONCURRENT)

@@ -4,15 +4,13 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 
-/**
- * Checks that the use of a resource levels off. The lowest of the recent samples must not exceed
- * the highest sample in the first half of the run by more than a tolerance. A burst therefore
- * passes, and so does a cache that fills early, but steady growth fails in a long enough run.
- */
+/// Checks that the use of a resource levels off. The lowest of the recent samples must not exceed
+/// the highest sample in the first half of the run by more than a tolerance. A burst therefore
+/// passes, and so does a cache that fills early, but steady growth fails in a long enough run.
 final class ResourceTrend {
   static final int RECENT_SAMPLES = 10;
 
-  /** With fewer samples, the first half is still warming up, and only the ceiling is checked. */
+  /// With fewer samples, the first half is still warming up, and only the ceiling is checked.
   static final int MIN_SAMPLES = 3 * RECENT_SAMPLES;
 
   private final String name;
@@ -26,7 +24,7 @@ final class ResourceTrend {
     this.ceiling = ceiling;
   }
 
-  /** Adds a sample, and throws {@link AssertionError} if the use has not levelled off. */
+  /// Adds a sample, and throws [AssertionError] if the use has not levelled off.
   void add(long sample) {
     samples.add(sample);
     if (sample > ceiling) {

@@ -12,14 +12,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Tests that repeatedly killing and restarting a follower does not change the leader. */
+/// Tests that repeatedly killing and restarting a follower does not change the leader.
 @Tag("long")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @Isolated
 class RestartedFollowerTest {
   private static final long[] PAUSES_MILLIS = {100, 1_000, 5_000};
 
-  /** A leader steps down after two election timeouts without contact with a quorum. */
+  /// A leader steps down after two election timeouts without contact with a quorum.
   private static final Duration STEP_DOWN_TIMEOUT = ChaosCluster.ELECTION_TIMEOUT.multipliedBy(2);
 
   @Test
@@ -101,7 +101,7 @@ class RestartedFollowerTest {
     }
   }
 
-  /** Kills the node, restarts it after a pause, and returns how long it then took to catch up. */
+  /// Kills the node, restarts it after a pause, and returns how long it then took to catch up.
   private static Duration restart(ChaosCluster cluster, int leader, int node, long pauseMillis)
       throws Exception {
     cluster.nodes.process(node).kill();

@@ -15,9 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/**
- * Tests that a leader that restarts within the election timeout does not delay the next election.
- */
+/// Tests that a leader that restarts within the election timeout does not delay the next election.
 @Tag("long")
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 @Isolated

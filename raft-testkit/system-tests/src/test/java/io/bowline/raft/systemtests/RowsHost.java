@@ -20,22 +20,20 @@ import io.bowline.raft.rocksdb.Table;
 import java.time.Duration;
 import java.util.List;
 
-/**
- * Main class of a host that runs a {@link RocksService} under autopilot, with mutual TLS. It takes
- * the {@link NodeArguments}, and {@code level}, the highest application level that it supports.
- */
+/// Main class of a host that runs a [RocksService] under autopilot, with mutual TLS. It takes the
+/// [NodeArguments], and `level`, the highest application level that it supports.
 final class RowsHost {
   static final String CLUSTER = "shop";
   static final GroupId GROUP = GroupId.of("rows");
 
-  /** Increments a row, so that the row shows how often the command was applied. */
+  /// Increments a row, so that the row shows how often the command was applied.
   static final CommandType<Long, Long> ADD = CommandType.of("add", Codec.int64(), Codec.int64());
 
-  /** Deletes all rows below a key. */
+  /// Deletes all rows below a key.
   static final CommandType<Long, Long> DELETE_BELOW =
       CommandType.of("deleteBelow", Codec.int64(), Codec.int64()).since(2);
 
-  /** Returns the rows from a key on, as {@code KEY=COUNT} separated by spaces. */
+  /// Returns the rows from a key on, as `KEY=COUNT` separated by spaces.
   static final QueryType<Long, String> LIST = QueryType.of("list", Codec.int64(), Codec.utf8());
 
   private static final Table<Long, Long> ROWS = Table.of("rows", KeyCodec.int64(), Codec.int64());

@@ -39,11 +39,9 @@ import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Runs the blocks of the runbooks that use {@code bowline disaster} with the real CLI, and then
- * checks the rows in every replica's database. Like an operator, it takes the paths and IDs from
- * the commands' output.
- */
+/// Runs the blocks of the runbooks that use `bowline disaster` with the real CLI, and then checks
+/// the rows in every replica's database. Like an operator, it takes the paths and IDs from the
+/// commands' output.
 @Isolated
 @Timeout(900)
 class RunbookPagesTest {
@@ -53,7 +51,7 @@ class RunbookPagesTest {
 
   private static final String TABLES = "jvm io.bowline.raft.rocksdb.DatabaseTool --tables ";
 
-  /** Stands for the page's {@code /archive}, relative to the shell's directory. */
+  /// Stands for the page's `/archive`, relative to the shell's directory.
   private static final String ARCHIVE = "archive";
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -150,7 +148,7 @@ class RunbookPagesTest {
     startNewGroupsAndCheckRows(605);
   }
 
-  /** The second recovery meets the files that the first one has moved aside. */
+  /// The second recovery meets the files that the first one has moved aside.
   @Test
   @Tag("long")
   void groupIsRecoveredTwiceWithAnOutdatedDatabase() throws Exception {
@@ -255,7 +253,7 @@ class RunbookPagesTest {
     startNewGroupsAndCheckRows(10);
   }
 
-  /** A host directory records few commits, so its log alone does not prove the later writes. */
+  /// A host directory records few commits, so its log alone does not prove the later writes.
   @Test
   @Tag("long")
   void backupAndAHostDirectoryKeepEveryWriteAfterAllDatabasesAreLost() throws Exception {
@@ -322,7 +320,7 @@ class RunbookPagesTest {
     awaitEqualReplicas();
   }
 
-  /** Polls in this JVM, which is much cheaper than repeating a page's block. */
+  /// Polls in this JVM, which is much cheaper than repeating a page's block.
   private void awaitEqualReplicas() {
     String nodes = String.join(",", cluster.addresses());
     await()
@@ -332,14 +330,12 @@ class RunbookPagesTest {
             () -> BowlineCli.bowline("doctor", "--compare-state", "--plaintext", "--nodes", nodes));
   }
 
-  /**
-   * Writes the rows, and waits until each node's log has lost every segment that it had before.
-   * That takes up to 400 rows, because the log keeps two snapshot intervals and the rest of a
-   * segment.
-   *
-   * <p>Frequent snapshots end with this method. A later one could need a newer database than any
-   * that the walk leaves.
-   */
+  /// Writes the rows, and waits until each node's log has lost every segment that it had before.
+  /// That takes up to 400 rows, because the log keeps two snapshot intervals and the rest of a
+  /// segment.
+  ///
+  /// Frequent snapshots end with this method. A later one could need a newer database than any that
+  /// the walk leaves.
   private void writeAndCompact(List<String> nodes, int first, int last) throws Exception {
     List<Path> before = new ArrayList<>();
     for (String node : nodes) {
@@ -356,7 +352,7 @@ class RunbookPagesTest {
     }
   }
 
-  /** Leaves n2 without these rows, and n3 without files. */
+  /// Leaves n2 without these rows, and n3 without files.
   private void loseMajorityAfterWriting(int first, int last) throws Exception {
     cluster.stop("n2");
     cluster.write("orders", first, last);
@@ -400,15 +396,13 @@ class RunbookPagesTest {
     cluster.start(node);
   }
 
-  /** Has the effect of a crash, in which a database loses the writes since its last flush. */
+  /// Has the effect of a crash, in which a database loses the writes since its last flush.
   private void revertDatabase(String node, String group) throws Exception {
     on(node, group).run("rm -r $DATA/$DB; mv $NODE.flushed $DATA/$DB");
   }
 
-  /**
-   * Returns whether no member can lead again, and all know it. A member that is stopped while it
-   * still follows a leader does not record that it never applied the command.
-   */
+  /// Returns whether no member can lead again, and all know it. A member that is stopped while it
+  /// still follows a leader does not record that it never applied the command.
   private boolean hasGroupHalted() {
     List<NodeStatus> running =
         NODES.stream()
@@ -425,16 +419,14 @@ class RunbookPagesTest {
         .toString();
   }
 
-  /**
-   * Follows the page's four steps, and returns the plan. All other nodes count as lost.
-   *
-   * @param options are added to the first candidate's report
-   */
+  /// Follows the page's four steps, and returns the plan. All other nodes count as lost.
+  ///
+  /// @param options are added to the first candidate's report
   private String recover(List<String> candidates, String options) throws Exception {
     return recover(candidates, options, step("3. Make the plan", 1).getFirst());
   }
 
-  /** Takes the command of the plan from another page. */
+  /// Takes the command of the plan from another page.
   private String recover(List<String> candidates, String options, String block) throws Exception {
     runOn(candidates, step("1. Stop every host", 1).getFirst());
     String report = step("2. Report each directory", 2).get(cluster.hasHostDirectories ? 1 : 0);
@@ -458,7 +450,7 @@ class RunbookPagesTest {
     return block.replace("n2", node).replace("'service/lib/*'", "\"$CLASSPATH\"");
   }
 
-  /** Checks that every replica has the rows up to {@code lastKept}, and then one new row. */
+  /// Checks that every replica has the rows up to `lastKept`, and then one new row.
   private void startNewGroupsAndCheckRows(int lastKept) throws Exception {
     List<String> blocks = step("Start the new group", 3);
     runOn(NODES, blocks.get(0));

@@ -12,9 +12,9 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
-/** An operator's shell on one host of a {@link ShopCluster}, with the variables of one group. */
+/// An operator's shell on one host of a [ShopCluster], with the variables of one group.
 final class RunbookShell {
-  /** Defines the pages' programs. The test's class path replaces that of the service. */
+  /// Defines the pages' programs. The test's class path replaces that of the service.
   private static final String PROLOGUE =
       """
       jvm() { "$JAVA_HOME/bin/java" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC --enable-native-access=ALL-UNNAMED "$@"; }
@@ -45,7 +45,7 @@ final class RunbookShell {
     return text.substring(text.indexOf("# " + heading + "\n")).split("\n#", 2)[0];
   }
 
-  /** Returns a section's blocks. The count fails a walk that has not kept up with its page. */
+  /// Returns a section's blocks. The count fails a walk that has not kept up with its page.
   static List<String> blocks(String page, String heading, int count) throws IOException {
     List<String> blocks =
         BLOCK.matcher(section(page, heading)).results().map(one -> one.group(1).strip()).toList();
@@ -58,7 +58,7 @@ final class RunbookShell {
     return this;
   }
 
-  /** Runs commands that must succeed, and returns their output. */
+  /// Runs commands that must succeed, and returns their output.
   String run(String commands) throws Exception {
     Result result = attempt(commands);
     assertThat(result.exitCode()).as("%s$ %s%n%s", node, commands, result.output()).isZero();
@@ -70,7 +70,7 @@ final class RunbookShell {
     return result.output();
   }
 
-  /** Runs commands until one fails. */
+  /// Runs commands until one fails.
   Result attempt(String commands) throws Exception {
     String paths =
         "DATA=data/$NODE "

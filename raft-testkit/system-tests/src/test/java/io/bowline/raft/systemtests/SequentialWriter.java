@@ -10,9 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * A background writer that sequentially increments the counter read by {@link StaleReadDetector}.
- */
+/// A background writer that sequentially increments the counter read by [StaleReadDetector].
 final class SequentialWriter implements AutoCloseable {
   private final RaftClient<Command, List<Count>> client;
   private final CounterHistory history;

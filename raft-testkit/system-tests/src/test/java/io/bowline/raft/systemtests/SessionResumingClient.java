@@ -13,17 +13,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 
-/**
- * A client process that stores its session ID in a file and resends the same command after a
- * restart. It reports the reply to its parent. Arguments: {@code FILE ADDRESS,ADDRESS,...}.
- */
+/// A client process that stores its session ID in a file and resends the same command after a
+/// restart. It reports the reply to its parent. Arguments: `FILE ADDRESS,ADDRESS,...`.
 final class SessionResumingClient {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /**
-   * The key that identifies this client's session. It is constant so that a restarted process can
-   * reuse the session.
-   */
+  /// The key that identifies this client's session. It is constant so that a restarted process can
+  /// reuse the session.
   private static final SessionKey KEY = new SessionKey(1, 2);
 
   private SessionResumingClient() {}
@@ -45,7 +41,7 @@ final class SessionResumingClient {
     ParentLink.serve(_ -> "value=" + SingleNodeClient.value(added));
   }
 
-  /** Tries the nodes in round-robin order until the request succeeds. */
+  /// Tries the nodes in round-robin order until the request succeeds.
   private static ClientReply.Done retryUntilDone(
       List<String> addresses, Function<SingleNodeClient, ClientReply> request) {
     while (true) {

@@ -38,15 +38,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/**
- * The cluster that the runbooks use as their example: three autopilot hosts, here in one JVM. They
- * run the root group {@code orders}, and in host directories also the placed group {@code stock}.
- */
+/// The cluster that the runbooks use as their example: three autopilot hosts, here in one JVM. They
+/// run the root group `orders`, and in host directories also the placed group `stock`.
 final class ShopCluster implements AutoCloseable {
   static final List<String> NODES = List.of("n1", "n2", "n3");
   static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-  /** Appends a row. An empty row halts every replica. */
+  /// Appends a row. An empty row halts every replica.
   static final CommandType<String, Long> APPEND =
       CommandType.of("append", Codec.utf8(), Codec.int64());
 
@@ -56,7 +54,7 @@ final class ShopCluster implements AutoCloseable {
   private static final RaftConfig CONFIG =
       RaftConfig.builder().electionTimeout(Duration.ofSeconds(2)).build();
 
-  /** A few hundred rows fill a segment of a log in its own directory. */
+  /// A few hundred rows fill a segment of a log in its own directory.
   private static final StorageOptions STORAGE =
       StorageOptions.defaults().withSegmentBytes(64 << 10);
 
@@ -131,12 +129,12 @@ final class ShopCluster implements AutoCloseable {
     }
   }
 
-  /** Starts a host. If it refuses its files, it stays open until {@link #stop}. */
+  /// Starts a host. If it refuses its files, it stays open until [#stop].
   void start(String node) throws Exception {
     start(node, SnapshotConfig.defaults());
   }
 
-  /** Starts a host, and gives its groups these snapshot settings. */
+  /// Starts a host, and gives its groups these snapshot settings.
   void start(String node, SnapshotConfig snapshots) throws Exception {
     Path home = Files.createDirectories(data.resolve(node));
     String list = NODES.stream().map(id -> id + "=" + address(id)).collect(joining(","));
@@ -169,7 +167,7 @@ final class ShopCluster implements AutoCloseable {
     }
   }
 
-  /** Appends the numbered rows, each after the previous one was acknowledged. */
+  /// Appends the numbered rows, each after the previous one was acknowledged.
   void write(String group, int first, int last) throws InterruptedException {
     try (GrpcClientTransport transport = GrpcClientTransport.plaintext();
         RaftClient<?, ?> client =
@@ -186,7 +184,7 @@ final class ShopCluster implements AutoCloseable {
     }
   }
 
-  /** Flips one bit of a row's entry in a stopped host's log. */
+  /// Flips one bit of a row's entry in a stopped host's log.
   void damage(String node, String group, int number) throws IOException {
     for (Path segment : segments(node)) {
       byte[] bytes = Files.readAllBytes(segment);
@@ -200,7 +198,7 @@ final class ShopCluster implements AutoCloseable {
     throw new AssertionError("the log of " + node + " lacks " + row(group, number));
   }
 
-  /** Returns the files of a host's log, oldest first. */
+  /// Returns the files of a host's log, oldest first.
   List<Path> segments(String node) throws IOException {
     Path log = data.resolve(node).resolve(hasHostDirectories ? "log/log" : "raft/log");
     try (Stream<Path> files = Files.list(log)) {
@@ -208,7 +206,7 @@ final class ShopCluster implements AutoCloseable {
     }
   }
 
-  /** Flips one bit among the rows of a stopped host's database, which has its own directory. */
+  /// Flips one bit among the rows of a stopped host's database, which has its own directory.
   void damageDatabase(String node) throws IOException {
     try (Stream<Path> files = Files.list(data.resolve(node).resolve("database"))) {
       Path table =

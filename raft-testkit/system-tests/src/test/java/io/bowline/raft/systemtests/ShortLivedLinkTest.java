@@ -14,32 +14,24 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/**
- * Repeatedly breaks connections to a follower just after they open. Reconnects and logging must
- * stay bounded, and the follower must catch up soon after the fault ends.
- */
+/// Repeatedly breaks connections to a follower just after they open. Reconnects and logging must
+/// stay bounded, and the follower must catch up soon after the fault ends.
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Execution(ExecutionMode.CONCURRENT)
 class ShortLivedLinkTest {
-  /**
-   * The proxy resets each connection after this many bytes, which is enough for the handshake but
-   * not for the messages after it.
-   */
+  /// The proxy resets each connection after this many bytes, which is enough for the handshake but
+  /// not for the messages after it.
   private static final long BYTES_BEFORE_RESET = 300;
 
-  /**
-   * The highest acceptable rate of connection attempts. A node keeps two connections to each peer.
-   * It retries each at most once per maximum backoff interval, plus once whenever the peer connects
-   * to it.
-   */
+  /// The highest acceptable rate of connection attempts. A node keeps two connections to each peer.
+  /// It retries each at most once per maximum backoff interval, plus once whenever the peer
+  /// connects to it.
   private static final double MAX_ATTEMPTS_PER_SECOND = 8;
 
-  /**
-   * Time allowed for the follower to catch up after the fault ends. It covers the maximum reconnect
-   * backoff of 2 s, the handshake, finding the follower's log position and sending the missed
-   * entries.
-   */
+  /// Time allowed for the follower to catch up after the fault ends. It covers the maximum
+  /// reconnect backoff of 2 s, the handshake, finding the follower's log position and sending the
+  /// missed entries.
   private static final Duration MAX_CATCH_UP_TIME = Duration.ofSeconds(5);
 
   @Test

@@ -18,20 +18,18 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/**
- * Blackholes one peer, so that packets to it are lost and connection attempts and DNS lookups hang.
- * Heartbeats, leadership and write latency on the other nodes must be unaffected.
- */
+/// Blackholes one peer, so that packets to it are lost and connection attempts and DNS lookups
+/// hang. Heartbeats, leadership and write latency on the other nodes must be unaffected.
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Isolated
 class SilentPeerTest {
   private static final Duration BASELINE_TIME = Duration.ofSeconds(10);
 
-  /** The longest acceptable time between heartbeats: twice the default heartbeat interval. */
+  /// The longest acceptable time between heartbeats: twice the default heartbeat interval.
   private static final long MAX_GAP_MILLIS = 200;
 
-  /** Tolerance for scheduling noise when comparing p99 latencies. */
+  /// Tolerance for scheduling noise when comparing p99 latencies.
   private static final Duration SLACK = Duration.ofMillis(20);
 
   @BeforeEach
@@ -69,7 +67,7 @@ class SilentPeerTest {
     });
   }
 
-  /** A fault injected into the network before the nodes restart. */
+  /// A fault injected into the network before the nodes restart.
   @FunctionalInterface
   private interface NetworkSetup {
     void apply(NamespaceNetwork network) throws IOException;

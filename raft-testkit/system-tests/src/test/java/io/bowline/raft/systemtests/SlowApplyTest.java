@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Tests backpressure and memory use with slow or blocked state machines on small heaps. */
+/// Tests backpressure and memory use with slow or blocked state machines on small heaps.
 @Tag("long")
 @Timeout(300)
 @Isolated
@@ -21,13 +21,11 @@ class SlowApplyTest {
   private static final long MIB = 1 << 20;
   private static final String FULL_LOAD = "callers=256 bytes=1024";
 
-  /**
-   * How much the live heap may vary between samples. It needs no room for the node's caches to
-   * grow, because they are already full at the first sample.
-   */
+  /// How much the live heap may vary between samples. It needs no room for the node's caches to
+  /// grow, because they are already full at the first sample.
   private static final long MAX_HEAP_VARIATION = 12 * MIB;
 
-  /** In commands of 1 KiB. */
+  /// In commands of 1 KiB.
   private static final long MIN_BACKLOG = 32_000;
 
   @Test
@@ -155,7 +153,7 @@ class SlowApplyTest {
     return report.number("commit") - report.number("applied");
   }
 
-  /** Measures the commits per second of the node's load generator over the given time. */
+  /// Measures the commits per second of the node's load generator over the given time.
   private static double measureCommitRate(ChaosCluster cluster, int node, Duration time) {
     long before = cluster.report(node).number("committed");
     long started = System.nanoTime();
@@ -170,7 +168,7 @@ class SlowApplyTest {
     }
   }
 
-  /** Waits until the leader's load generator has made this many further calls. */
+  /// Waits until the leader's load generator has made this many further calls.
   private static void awaitOffered(ChaosCluster cluster, int leader, long calls) {
     long target = cluster.report(leader).number("sent") + calls;
     await()
@@ -199,7 +197,7 @@ class SlowApplyTest {
         .isLessThan(MAX_HEAP_VARIATION);
   }
 
-  /** Waits until all nodes have applied the same commands, asserting that none has halted. */
+  /// Waits until all nodes have applied the same commands, asserting that none has halted.
   private static void awaitConverged(ChaosCluster cluster) {
     await()
         .atMost(ChaosCluster.TIMEOUT)

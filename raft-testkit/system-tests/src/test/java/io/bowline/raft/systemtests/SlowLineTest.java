@@ -23,10 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/**
- * Tests a slow link with a deep queue (bufferbloat). A leader that filled the queue would delay its
- * own heartbeats by seconds; they must still arrive within the election timeout.
- */
+/// Tests a slow link with a deep queue (bufferbloat). A leader that filled the queue would delay
+/// its own heartbeats by seconds; they must still arrive within the election timeout.
 @Tag("long")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Isolated
@@ -55,7 +53,7 @@ class SlowLineTest {
     assertThat(catchUp("by a snapshot", options).number("snapshot")).isPositive();
   }
 
-  /** TCP Reno would fill the network queue with the entry, unless the transport paces it. */
+  /// TCP Reno would fill the network queue with the entry, unless the transport paces it.
   @Test
   void heartbeatsArriveWhileReplicatingLargeEntry() throws Exception {
     network.congestionControl("reno");
@@ -83,7 +81,7 @@ class SlowLineTest {
     }
   }
 
-  /** Makes a follower catch up over a throttled link and returns its final status. */
+  /// Makes a follower catch up over a throttled link and returns its final status.
   private Report catchUp(String how, List<String> options) throws Exception {
     // Use TCP Reno, which fills the network queue unless the leader limits its own sending.
     network.congestionControl("reno");
@@ -113,7 +111,7 @@ class SlowLineTest {
     }
   }
 
-  /** Opens a client with a long attempt timeout, because a retry would double the traffic. */
+  /// Opens a client with a long attempt timeout, because a retry would double the traffic.
   private RaftClient<Command, List<Count>> client() {
     return RaftClient.builder()
         .cluster(ClientCommands.CLUSTER)
@@ -134,10 +132,8 @@ class SlowLineTest {
     assertThat(outcome).isInstanceOf(Outcome.Committed.class);
   }
 
-  /**
-   * Asserts that heartbeats kept arriving during catch-up. Checking the term is not enough, because
-   * pre-vote stops a follower that misses heartbeats from raising it.
-   */
+  /// Asserts that heartbeats kept arriving during catch-up. Checking the term is not enough,
+  /// because pre-vote stops a follower that misses heartbeats from raising it.
   private static Report assertTimelyHeartbeats(
       ChaosCluster cluster, int follower, String description, long beginNanos) {
     cluster.awaitCaughtUp(follower, ChaosCluster.TIMEOUT.multipliedBy(2));

@@ -22,10 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/**
- * Tests that a follower whose missing entries were compacted catches up from a snapshot, under load
- * and despite connection resets and crashes.
- */
+/// Tests that a follower whose missing entries were compacted catches up from a snapshot, under
+/// load and despite connection resets and crashes.
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @Tag("long")
 @Isolated
@@ -54,7 +52,7 @@ class SnapshotCatchUpTest {
         .until(() -> receivedBytes(cluster, node) >= bytes);
   }
 
-  /** Sends an increment with a fixed sequence number, so a repeat must return the cached reply. */
+  /// Sends an increment with a fixed sequence number, so a repeat must return the cached reply.
   private static ClientReply.Done sendFixedCommand(ChaosCluster cluster, int node, long session)
       throws Exception {
     String address = cluster.nodes.addresses().get(node);
@@ -128,7 +126,7 @@ class SnapshotCatchUpTest {
     }
   }
 
-  /** Waits until the other nodes have deleted every log segment that they have now. */
+  /// Waits until the other nodes have deleted every log segment that they have now.
   private static void awaitCompacted(ChaosCluster cluster, int lagging) throws IOException {
     List<Path> segments = new ArrayList<>();
     for (int node = 0; node < ChaosCluster.SIZE; node++) {
@@ -150,7 +148,7 @@ class SnapshotCatchUpTest {
                     && !(refused.refusal() instanceof Refusal.Invalid)));
   }
 
-  /** Kills and restarts leaders until the wanted node is elected. */
+  /// Kills and restarts leaders until the wanted node is elected.
   private static void forceLeader(ChaosCluster cluster, int wanted) throws IOException {
     for (int leader = cluster.awaitLeader(); leader != wanted; leader = cluster.awaitLeader()) {
       cluster.nodes.process(leader).kill();

@@ -12,15 +12,13 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * Detects stale reads by polling one node while a writer increments the counter. A successful read
- * must return at least the value that was acknowledged before the read was sent.
- */
+/// Detects stale reads by polling one node while a writer increments the counter. A successful read
+/// must return at least the value that was acknowledged before the read was sent.
 final class StaleReadDetector implements AutoCloseable {
   static final String COUNTER = "fresh";
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  /** A read that was served. */
+  /// A read that was served.
   record ServedRead(long sentNanos, long acknowledgedBefore, long value) {}
 
   private final SingleNodeClient connection;
@@ -31,9 +29,7 @@ final class StaleReadDetector implements AutoCloseable {
   private final ConcurrentLinkedQueue<ServedRead> served = new ConcurrentLinkedQueue<>();
   private final ConcurrentLinkedQueue<CompletableFuture<?>> replies = new ConcurrentLinkedQueue<>();
 
-  /**
-   * Starts polling. The writer must keep {@code acknowledged} at its highest acknowledged value.
-   */
+  /// Starts polling. The writer must keep `acknowledged` at its highest acknowledged value.
   StaleReadDetector(String address, AtomicLong acknowledged, CounterHistory history)
       throws Exception {
     this.connection = SingleNodeClient.connect(address, ChaosCluster.TIMEOUT);
@@ -57,7 +53,7 @@ final class StaleReadDetector implements AutoCloseable {
         }));
   }
 
-  /** Stops polling, waits for pending replies and returns all successful reads. */
+  /// Stops polling, waits for pending replies and returns all successful reads.
   List<ServedRead> stop() throws Exception {
     pacer.close();
     CompletableFuture.allOf(replies.toArray(CompletableFuture[]::new))
@@ -65,7 +61,7 @@ final class StaleReadDetector implements AutoCloseable {
     return served();
   }
 
-  /** Returns the successful reads so far. */
+  /// Returns the successful reads so far.
   List<ServedRead> served() {
     return List.copyOf(served);
   }

@@ -13,15 +13,13 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 
-/**
- * Records, for each second, the share of the CPU time that a hypervisor gave to other machines.
- * Such time can raise a latency tenfold, so two periods are comparable only without it. A stall of
- * the nodes themselves is not stolen time. Thread-safe.
- */
+/// Records, for each second, the share of the CPU time that a hypervisor gave to other machines.
+/// Such time can raise a latency tenfold, so two periods are comparable only without it. A stall of
+/// the nodes themselves is not stolen time. Thread-safe.
 final class StolenTime implements AutoCloseable {
   private static final Path STATISTICS = Path.of("/proc/stat");
 
-  /** The first line counts ticks in eight states, of which the last is stolen time. */
+  /// The first line counts ticks in eight states, of which the last is stolen time.
   private static final int STATES = 8;
 
   private static final double TOLERATED_SHARE = 0.05;
@@ -29,7 +27,7 @@ final class StolenTime implements AutoCloseable {
   private final ScheduledExecutorService sampler = Executors.newSingleThreadScheduledExecutor();
   private final long originNanos = System.nanoTime();
 
-  /** The stolen share of each interval, by the interval's end in nanoseconds since the origin. */
+  /// The stolen share of each interval, by the interval's end in nanoseconds since the origin.
   private final NavigableMap<Long, Double> shares = new TreeMap<>();
 
   private long[] previousTicks = readTicks();
@@ -61,10 +59,8 @@ final class StolenTime implements AutoCloseable {
     previousTicks = ticks;
   }
 
-  /**
-   * Returns a test of whether a {@link System#nanoTime} between {@code nanos} and now lies in an
-   * undisturbed second. The least disturbed quarter of the seconds always counts as undisturbed.
-   */
+  /// Returns a test of whether a [System#nanoTime] between `nanos` and now lies in an undisturbed
+  /// second. The least disturbed quarter of the seconds always counts as undisturbed.
   synchronized LongPredicate undisturbedSince(long nanos) {
     sample();
     NavigableMap<Long, Double> period = new TreeMap<>(shares.tailMap(nanos - originNanos));

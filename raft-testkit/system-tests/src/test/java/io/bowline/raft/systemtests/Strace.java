@@ -10,13 +10,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Traces all threads of a node's process. The trace ends by itself when that process does. */
+/// Traces all threads of a node's process. The trace ends by itself when that process does.
 final class Strace {
   private static final Path PROGRAM = Path.of("/usr/bin/strace");
 
   private final Process tracer;
 
-  /** Returns after strace has attached. */
+  /// Returns after strace has attached.
   Strace(long pid, Path output, String... options) throws IOException {
     List<String> command =
         new ArrayList<>(List.of(PROGRAM.toString(), "-f", "-o", "" + output, "-p", "" + pid));
@@ -33,7 +33,7 @@ final class Strace {
     return Files.isExecutable(PROGRAM);
   }
 
-  /** Stops strace with SIGINT, which makes it complete its output. */
+  /// Stops strace with SIGINT, which makes it complete its output.
   void detach() throws IOException, InterruptedException {
     new ProcessBuilder("kill", "-INT", Long.toString(tracer.pid())).start().waitFor();
     assertThat(tracer.waitFor(10, TimeUnit.SECONDS)).as("strace has exited").isTrue();

@@ -12,10 +12,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * Proposes commands to the node in this process and counts the outcomes. It runs either closed-loop
- * (each caller waits for its outcome) or open-loop (at a fixed rate).
- */
+/// Proposes commands to the node in this process and counts the outcomes. It runs either
+/// closed-loop (each caller waits for its outcome) or open-loop (at a fixed rate).
 final class StressLoadGenerator implements AutoCloseable {
   private static final Duration TICK = Duration.ofMillis(2);
   private static final long SLACK_NANOS = 1_000_000_000L;
@@ -38,7 +36,7 @@ final class StressLoadGenerator implements AutoCloseable {
     this.timeoutNanos = timeoutNanos;
   }
 
-  /** Starts {@code count} callers, each keeping one command of the given size in flight. */
+  /// Starts `count` callers, each keeping one command of the given size in flight.
   void startClosedLoop(int count, int bytes) {
     stop();
     Command add = command(bytes);
@@ -47,7 +45,7 @@ final class StressLoadGenerator implements AutoCloseable {
     stopLoad = loop::stop;
   }
 
-  /** Starts proposing commands of the given size at a fixed rate. */
+  /// Starts proposing commands of the given size at a fixed rate.
   void startOpenLoop(int perSecond, int bytes) {
     stop();
     Command add = command(bytes);
@@ -61,7 +59,7 @@ final class StressLoadGenerator implements AutoCloseable {
     stopLoad = pacer::close;
   }
 
-  /** Stops proposing. Calls in flight still complete. */
+  /// Stops proposing. Calls in flight still complete.
   void stop() {
     stopLoad.run();
   }
@@ -98,7 +96,7 @@ final class StressLoadGenerator implements AutoCloseable {
     }
   }
 
-  /** Returns the outcome counts as {@code name=value} pairs for the node's status line. */
+  /// Returns the outcome counts as `name=value` pairs for the node's status line.
   String report() {
     return " sent="
         + sent

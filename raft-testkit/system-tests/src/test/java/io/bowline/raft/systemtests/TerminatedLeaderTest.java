@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Tests that the counter server shuts down gracefully on SIGTERM. */
+/// Tests that the counter server shuts down gracefully on SIGTERM.
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @Isolated
 class TerminatedLeaderTest {
@@ -29,7 +29,7 @@ class TerminatedLeaderTest {
     }
   }
 
-  /** The transfer must end within the server's election timeout, so this test needs the CPU. */
+  /// The transfer must end within the server's election timeout, so this test needs the CPU.
   @Test
   @Tag("slow")
   void leaderTransfersLeadershipOnSigterm() throws IOException {
@@ -42,7 +42,7 @@ class TerminatedLeaderTest {
     }
   }
 
-  /** Starts the cluster, and returns its leader after SIGTERM has ended that process. */
+  /// Starts the cluster, and returns its leader after SIGTERM has ended that process.
   private static int terminateLeader(ReconfigurableCluster cluster) throws IOException {
     cluster.bootstrap();
     // Commit any entry, so that at least one follower is up to date and can take over.

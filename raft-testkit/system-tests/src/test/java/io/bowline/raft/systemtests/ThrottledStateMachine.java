@@ -10,10 +10,8 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/**
- * A counter state machine that tests can slow down or block. Only the first word of a command's
- * name identifies the counter; the remainder is padding.
- */
+/// A counter state machine that tests can slow down or block. Only the first word of a command's
+/// name identifies the counter; the remainder is padding.
 final class ThrottledStateMachine implements StateMachine<Command, List<Count>> {
   private static final long POLL_NANOS = 1_000_000;
   private static final long MIN_PARK_NANOS = 1_000_000;
@@ -24,14 +22,12 @@ final class ThrottledStateMachine implements StateMachine<Command, List<Count>> 
   private final AtomicLong applied = new AtomicLong();
   private long pendingDelayNanos;
 
-  /** Returns the number of applied commands. */
+  /// Returns the number of applied commands.
   long applied() {
     return applied.get();
   }
 
-  /**
-   * Sets the mode: {@code block}, {@code go} (full speed), or a delay per command in nanoseconds.
-   */
+  /// Sets the mode: `block`, `go` (full speed), or a delay per command in nanoseconds.
   void setMode(String mode) {
     blocked = mode.equals("block");
     nanosPerCommand = Character.isDigit(mode.charAt(0)) ? Long.parseLong(mode) : 0;
@@ -51,10 +47,8 @@ final class ThrottledStateMachine implements StateMachine<Command, List<Count>> 
     }
   }
 
-  /**
-   * Delays the current command as configured. Short delays are added up and slept together, because
-   * a thread cannot sleep accurately for such short times.
-   */
+  /// Delays the current command as configured. Short delays are added up and slept together,
+  /// because a thread cannot sleep accurately for such short times.
   private void simulateWork() {
     pendingDelayNanos += nanosPerCommand;
     while (pendingDelayNanos >= MIN_PARK_NANOS && nanosPerCommand > 0) {

@@ -32,10 +32,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Runs three {@link DatabaseHost} processes on small volumes. Under steady writes, it takes a
- * backup, stops a follower for a minute, and meanwhile damages the other. No write may fail.
- */
+/// Runs three [DatabaseHost] processes on small volumes. Under steady writes, it takes a backup,
+/// stops a follower for a minute, and meanwhile damages the other. No write may fail.
 @Tag("long")
 @Timeout(900)
 @Execution(ExecutionMode.CONCURRENT)
@@ -181,7 +179,7 @@ class TightVolumeTest {
         .sorted();
   }
 
-  /** Damages several files, because a cache can hide a bad block. */
+  /// Damages several files, because a cache can hide a bad block.
   private void flipBits(int node) throws IOException {
     for (File file : largeTableFiles(node).limit(3).toList()) {
       try (RandomAccessFile open = new RandomAccessFile(file, "rw")) {
@@ -193,7 +191,7 @@ class TightVolumeTest {
     }
   }
 
-  /** Runs the CLI against the cluster, and returns its output. */
+  /// Runs the CLI against the cluster, and returns its output.
   private String cli(String... command) throws IOException, InterruptedException {
     List<String> arguments = new ArrayList<>(List.of(command));
     arguments.addAll(

@@ -37,10 +37,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/**
- * Archives a group of {@link RowsHost} processes through faults and an upgrade, and restores it to
- * the second before a bulk delete and to the loss of all its volumes. Needs {@code openssl}.
- */
+/// Archives a group of [RowsHost] processes through faults and an upgrade, and restores it to the
+/// second before a bulk delete and to the loss of all its volumes. Needs `openssl`.
 @Tag("long")
 @Isolated
 @Timeout(900)
@@ -199,7 +197,7 @@ class UndoCommandTest {
             });
   }
 
-  /** Waits for a new write, and then until writes have been acknowledged for three more seconds. */
+  /// Waits for a new write, and then until writes have been acknowledged for three more seconds.
   private void keepWriting() {
     long first = lastKey.get();
     await().atMost(TIMEOUT).until(() -> lastKey.get() > first + 2 * OUTSTANDING_WRITES);
@@ -239,7 +237,7 @@ class UndoCommandTest {
     }
   }
 
-  /** Restores the first folder on n1, starts that host, and returns its rows' keys. */
+  /// Restores the first folder on n1, starts that host, and returns its rows' keys.
   private Set<Long> restore(String... target) throws Exception {
     Path data = Files.createDirectories(cluster.nodes.data(0));
     String folder = Archive.find(new FileDisk(), archive).getFirst().folder().toString();
@@ -266,7 +264,7 @@ class UndoCommandTest {
     }
   }
 
-  /** Returns the expected keys that were acknowledged before the deadline but are not restored. */
+  /// Returns the expected keys that were acknowledged before the deadline but are not restored.
   private List<Long> missing(
       Set<Long> restored, Predicate<Long> isExpected, Instant deadline, Instant target) {
     List<Long> absent =

@@ -15,11 +15,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/**
- * Unplugs the leader under open-loop load and prints the failover times. No connection is reset, so
- * followers detect the failure only by election timeout. {@code -Dbowline.rate} sets the writes per
- * second and {@code -Dbowline.rounds} the number of failovers.
- */
+/// Unplugs the leader under open-loop load and prints the failover times. No connection is reset,
+/// so followers detect the failure only by election timeout. `-Dbowline.rate` sets the writes per
+/// second and `-Dbowline.rounds` the number of failovers.
 @Tag("long")
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 @Isolated

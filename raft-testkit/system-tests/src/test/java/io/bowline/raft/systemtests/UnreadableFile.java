@@ -6,10 +6,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/**
- * Makes a process's reads of an immutable file fail with {@code EIO}, in Java and native code
- * alike. Like a bad sector, the fault lasts until the process deletes or replaces the file.
- */
+/// Makes a process's reads of an immutable file fail with `EIO`, in Java and native code alike.
+/// Like a bad sector, the fault lasts until the process deletes or replaces the file.
 final class UnreadableFile {
   private final Path file;
   private final Path trace;
@@ -44,7 +42,7 @@ final class UnreadableFile {
             });
   }
 
-  /** Waits until the file is gone, and returns how many reads of it have failed. */
+  /// Waits until the file is gone, and returns how many reads of it have failed.
   long awaitReplacement() throws IOException, InterruptedException {
     monitor.await(
         "the replacement of " + file, () -> unless(!watcher.isAlive(), "it is unreadable"));

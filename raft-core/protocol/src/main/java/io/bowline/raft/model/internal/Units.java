@@ -8,11 +8,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Parses durations, sizes and counts as people write them. Case and surrounding spaces are ignored.
- * Every method throws {@link IllegalArgumentException} for text that is malformed, negative or too
- * large, with a message that quotes the text and gives valid examples.
- */
+/// Parses durations, sizes and counts as people write them. Case and surrounding spaces are
+/// ignored. Every method throws [IllegalArgumentException] for text that is malformed, negative or
+/// too large, with a message that quotes the text and gives valid examples.
 public final class Units {
   private static final String DECIMAL = "(\\d{1,19}(?:\\.\\d{1,9})?)";
   private static final Pattern DURATION_PART = Pattern.compile(DECIMAL + "\\h*([a-z]+)\\h*");
@@ -23,10 +21,8 @@ public final class Units {
 
   private Units() {}
 
-  /**
-   * Parses a duration such as {@code 500ms}, {@code 1.5s}, {@code 1m30s} or {@code PT5S}. The units
-   * are ns, us, ms, s, m, h and d. Only zero may omit the unit.
-   */
+  /// Parses a duration such as `500ms`, `1.5s`, `1m30s` or `PT5S`. The units are ns, us, ms, s, m,
+  /// h and d. Only zero may omit the unit.
   public static Duration parseDuration(String text) {
     String value = normalize(text);
     if (value.equals("0")) {
@@ -69,10 +65,8 @@ public final class Units {
     return invalid(text, "duration: use a number with a unit, such as 500ms, 1.5s, 10m or PT5S");
   }
 
-  /**
-   * Parses a size such as {@code 4096}, {@code 64MiB} or {@code 1.5GiB}, rounded down to whole
-   * bytes. As in Spring and in JVM options, {@code 64MB} and {@code 64m} also mean 64 MiB.
-   */
+  /// Parses a size such as `4096`, `64MiB` or `1.5GiB`, rounded down to whole bytes. As in Spring
+  /// and in JVM options, `64MB` and `64m` also mean 64 MiB.
   public static long parseBytes(String text) {
     String value = normalize(text);
     Matcher scaled = SCALED_SIZE.matcher(value);
@@ -88,7 +82,7 @@ public final class Units {
     }
   }
 
-  /** Parses a whole number such as {@code 65536}, {@code 65,536} or {@code 65_536}. */
+  /// Parses a whole number such as `65536`, `65,536` or `65_536`.
   public static long parseCount(String text) {
     String value = normalize(text);
     if (!COUNT.matcher(value).matches()) {

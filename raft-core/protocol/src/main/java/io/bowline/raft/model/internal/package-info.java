@@ -1,4 +1,4 @@
-/** Checks and parses settings, and names limits. */
+/// Checks and parses settings, and names limits.
 @NullMarked
 package io.bowline.raft.model.internal;
 

@@ -6,39 +6,35 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 
-/**
- * The run-length encoded terms of a log's entries.
- *
- * <p>Terms suffice to compare logs, because an index and term identify an entry and all its
- * predecessors (Log Matching, §5.3). After compaction the log may start at any index. Appending a
- * batch from one term takes constant time. Not thread-safe.
- */
+/// The run-length encoded terms of a log's entries.
+///
+/// Terms suffice to compare logs, because an index and term identify an entry and all its
+/// predecessors (Log Matching, §5.3). After compaction the log may start at any index. Appending a
+/// batch from one term takes constant time. Not thread-safe.
 public final class TermRuns {
   private EntryId before;
 
-  /** Run i holds the entries from firsts[i] to just before firsts[i + 1] or to lastIndex. */
+  /// Run i holds the entries from `firsts[i]` to just before firsts[i + 1] or to lastIndex.
   private long[] firsts = new long[16];
 
   private long[] terms = new long[16];
   private int count;
   private long lastIndex;
 
-  /**
-   * Creates an instance for an empty log.
-   *
-   * @param before the entry preceding the first one; {@link EntryId#ZERO} without a snapshot
-   */
+  /// Creates an instance for an empty log.
+  ///
+  /// @param before the entry preceding the first one; [EntryId#ZERO] without a snapshot
   public TermRuns(EntryId before) {
     this.before = before;
     this.lastIndex = before.index();
   }
 
-  /** Returns the ID of the entry preceding the log's first entry. */
+  /// Returns the ID of the entry preceding the log's first entry.
   public EntryId before() {
     return before;
   }
 
-  /** Discards the entries up to and including {@code index}, which a snapshot covers. */
+  /// Discards the entries up to and including `index`, which a snapshot covers.
   public void forgetTo(long index) {
     if (index <= before.index()) {
       return;
@@ -56,22 +52,22 @@ public final class TermRuns {
     }
   }
 
-  /** The index of the last entry, or of the one before the first if there is none. */
+  /// The index of the last entry, or of the one before the first if there is none.
   public long lastIndex() {
     return lastIndex;
   }
 
-  /** Returns the term at {@link #lastIndex()}. */
+  /// Returns the term at [#lastIndex()].
   public long lastTerm() {
     return count == 0 ? before.term() : terms[count - 1];
   }
 
-  /** The last entry, or the one before the first if there is none. */
+  /// The last entry, or the one before the first if there is none.
   public EntryId last() {
     return new EntryId(lastIndex, lastTerm());
   }
 
-  /** Returns the term of an entry, or 0 if it is unknown or the index is 0 (§5.3). */
+  /// Returns the term of an entry, or 0 if it is unknown or the index is 0 (§5.3).
   public long termAt(long index) {
     if (index > lastIndex || index <= before.index()) {
       return index == before.index() ? before.term() : 0;
@@ -79,16 +75,14 @@ public final class TermRuns {
     return terms[runAt(index)];
   }
 
-  /**
-   * Returns whether the log contains the entry, and hence its predecessors (Log Matching, §5.3).
-   * Entries below {@link #before()} are committed and count as matching.
-   */
+  /// Returns whether the log contains the entry, and hence its predecessors (Log Matching, §5.3).
+  /// Entries below [#before()] are committed and count as matching.
   public boolean holds(EntryId id) {
     return id.index() <= lastIndex
         && (id.index() < before.index() || termAt(id.index()) == id.term());
   }
 
-  /** Appends entries of the given term, up to and including index {@code to}. */
+  /// Appends entries of the given term, up to and including index `to`.
   public void append(long term, long to) {
     if (count == 0 || terms[count - 1] != term) {
       if (count == terms.length) {
@@ -101,7 +95,7 @@ public final class TermRuns {
     lastIndex = to;
   }
 
-  /** Drops the entries from {@code first} on. */
+  /// Drops the entries from `first` on.
   public void truncate(long first) {
     lastIndex = Math.min(lastIndex, first - 1);
     while (count > 0 && firsts[count - 1] >= first) {
@@ -109,10 +103,8 @@ public final class TermRuns {
     }
   }
 
-  /**
-   * Returns the first received index that is missing or conflicts with this log, or the last
-   * received index plus 1 if all match.
-   */
+  /// Returns the first received index that is missing or conflicts with this log, or the last
+  /// received index plus 1 if all match.
   public long firstNew(List<TermRun> received) {
     long next = received.getFirst().first();
     for (int i = 0; i < received.size(); i++) {
@@ -127,10 +119,8 @@ public final class TermRuns {
     return next;
   }
 
-  /**
-   * Returns up to {@code atMost} runs (ranges of entries with one term) at or below {@code index},
-   * newest first. The oldest run may include {@link #before()}, the entry that precedes the log.
-   */
+  /// Returns up to `atMost` runs (ranges of entries with one term) at or below `index`, newest
+  /// first. The oldest run may include [#before()], the entry that precedes the log.
   public List<TermRun> below(long index, int atMost) {
     List<TermRun> found = new ArrayList<>();
     long last = Math.min(index, lastIndex);
@@ -155,7 +145,7 @@ public final class TermRuns {
     }
   }
 
-  /** All runs, oldest first. */
+  /// All runs, oldest first.
   public List<TermRun> all() {
     List<TermRun> runs = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
@@ -164,10 +154,8 @@ public final class TermRuns {
     return runs;
   }
 
-  /**
-   * Returns the highest index at which this log has the same term as another node's log, given as
-   * per-term index ranges. Returns 0 if there is none.
-   */
+  /// Returns the highest index at which this log has the same term as another node's log, given as
+  /// per-term index ranges. Returns 0 if there is none.
   public long lastCommon(List<TermRun> theirs) {
     for (int i = 0; i < theirs.size(); i++) {
       TermRun run = theirs.get(i);
@@ -179,7 +167,7 @@ public final class TermRuns {
     return 0;
   }
 
-  /** The highest index up to {@code limit} whose term is at most {@code term}. */
+  /// The highest index up to `limit` whose term is at most `term`.
   public long lastWithTermAtMost(long term, long limit) {
     long index = Math.min(limit, lastIndex);
     while (index > before.index() && termAt(index) > term) {

@@ -1,4 +1,4 @@
-/** The index of terms that the core and the logs share. */
+/// The index of terms that the core and the logs share.
 @NullMarked
 package io.bowline.raft.protocol.internal;
 

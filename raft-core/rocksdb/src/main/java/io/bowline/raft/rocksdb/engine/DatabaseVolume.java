@@ -7,24 +7,22 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Compares a database's needs with the free space and file descriptors. Thread-safe. */
+/// Compares a database's needs with the free space and file descriptors. Thread-safe.
 final class DatabaseVolume {
   enum Space {
     AMPLE,
-    /** A stall may last until space is freed, because a flush or a compaction may not fit. */
+    /// A stall may last until space is freed, because a flush or a compaction may not fit.
     TIGHT,
-    /** The unflushed writes only just fit, or no longer do. The node must refuse proposals. */
+    /// The unflushed writes only just fit, or no longer do. The node must refuse proposals.
     LOW,
-    /** RocksDB must not start a flush. It never resumes after one that lacked a descriptor. */
+    /// RocksDB must not start a flush. It never resumes after one that lacked a descriptor.
     EXHAUSTED
   }
 
   private static final long MARGIN_BYTES = 4L << 20;
   private static final long MIN_FREE_BYTES = 1L << 20;
 
-  /**
-   * About the largest compaction. Pending compactions beyond it reuse the space of earlier ones.
-   */
+  /// About the largest compaction. Pending compactions beyond it reuse the space of earlier ones.
   private static final long MAX_MERGE_BYTES = 2L << 30;
 
   private static final int SPARE_DESCRIPTORS = 8;
@@ -48,12 +46,12 @@ final class DatabaseVolume {
     this.bufferBytes = bufferBytes;
   }
 
-  /** The result of the last measurement. */
+  /// The result of the last measurement.
   Space space() {
     return space;
   }
 
-  /** Counts a write, and returns whether to measure before it. */
+  /// Counts a write, and returns whether to measure before it.
   synchronized boolean onWrite(long bytes) {
     writtenBytes += bytes;
     return writtenBytes >= MEASURE_EVERY_BYTES
@@ -79,18 +77,18 @@ final class DatabaseVolume {
     return space;
   }
 
-  /** Returns false during a shortage of descriptors, which hides the free space. */
+  /// Returns false during a shortage of descriptors, which hides the free space.
   boolean hasLessFreeThan(long bytes) {
     long free = freeBytes(0);
     return free > 0 && free < bytes;
   }
 
-  /** Returns whether optional work may use this much, beyond the database's other needs. */
+  /// Returns whether optional work may use this much, beyond the database's other needs.
   synchronized boolean hasRoomFor(long bytes, int descriptors) {
     return freeBytes(descriptors) >= MARGIN_BYTES + unflushedBytes + mergeBytes + bytes;
   }
 
-  /** Returns 0 if descriptors are short. Other errors are left for RocksDB to report. */
+  /// Returns 0 if descriptors are short. Other errors are left for RocksDB to report.
   private long freeBytes(int descriptors) {
     try {
       openAtOnce(SPARE_DESCRIPTORS + descriptors);
@@ -109,7 +107,7 @@ final class DatabaseVolume {
     }
   }
 
-  /** Returns the space that the database needs on the volume of another directory. */
+  /// Returns the space that the database needs on the volume of another directory.
   synchronized long bytesNeededBeside(Path other) {
     try {
       if (!Files.getAttribute(other, "unix:dev")

@@ -16,26 +16,24 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
-/**
- * Writes to RocksDB and flushes it, and decides what happens when space or file descriptors are
- * short (durability.md rule D-e).
- *
- * <p>A batch cannot be applied again, and waiting for space would block reads. A write that lacks
- * space is therefore {@linkplain DeferredWrites deferred}, and the node refuses proposals until it
- * has succeeded. A sync or a restore fails with a retryable error instead.
- *
- * <p>{@link #write} and {@link #isOutOfSpace} take the database's lock. Callers of the other
- * methods that use the database must hold it.
- */
+/// Writes to RocksDB and flushes it, and decides what happens when space or file descriptors are
+/// short (durability.md rule D-e).
+///
+/// A batch cannot be applied again, and waiting for space would block reads. A write that lacks
+/// space is therefore [deferred][DeferredWrites], and the node refuses proposals until it has
+/// succeeded. A sync or a restore fails with a retryable error instead.
+///
+/// [#write] and [#isOutOfSpace] take the database's lock. Callers of the other methods that use the
+/// database must hold it.
 final class DatabaseWriter {
   static final String PENDING_MERGE_BYTES = "rocksdb.estimate-pending-compaction-bytes";
 
-  /** Only a replica with a long backlog defers this much. It then stops applying. */
+  /// Only a replica with a long backlog defers this much. It then stops applying.
   private static final long MAX_DEFERRED_BYTES = 32L << 20;
 
   private static final long RETRY_NANOS = 100_000_000L;
 
-  /** After it has run out of space, RocksDB looks for room every five seconds. */
+  /// After it has run out of space, RocksDB looks for room every five seconds.
   private static final long RESUME_PATIENCE_NANOS = 15_000_000_000L;
 
   private static final int TYPICAL_RECORD_BYTES = 128;
@@ -46,7 +44,7 @@ final class DatabaseWriter {
   private final ReadCache cache;
   private final WriteOptions unlogged;
 
-  /** Newer than everything in RocksDB. Replaced under the cache's monitor or the exclusive lock. */
+  /// Newer than everything in RocksDB. Replaced under the cache's monitor or the exclusive lock.
   private volatile DeferredWrites deferred = DeferredWrites.NONE;
 
   DatabaseWriter(GuardedDatabase db, DatabaseVolume volume, ReadCache cache, WriteOptions options) {
@@ -60,7 +58,7 @@ final class DatabaseWriter {
     return deferred;
   }
 
-  /** The caller must hold the exclusive lock. */
+  /// The caller must hold the exclusive lock.
   void discardDeferred() {
     deferred = DeferredWrites.NONE;
   }
@@ -86,7 +84,7 @@ final class DatabaseWriter {
     return deferred.bytes() > MAX_DEFERRED_BYTES;
   }
 
-  /** Returns whether no write is deferred any longer. */
+  /// Returns whether no write is deferred any longer.
   private boolean writeDeferred() throws RocksDBException, StorageException {
     synchronized (cache) {
       if (!deferred.isEmpty() && tryWrite(deferred.changes(), deferred.records().values())) {
@@ -96,7 +94,7 @@ final class DatabaseWriter {
     }
   }
 
-  /** Returns false if the write must wait for space. The caller must hold the cache's monitor. */
+  /// Returns false if the write must wait for space. The caller must hold the cache's monitor.
   private boolean tryWrite(
       NavigableMap<byte[], Optional<byte[]>> changes, Collection<StateRecord> newRecords)
       throws RocksDBException, StorageException {
@@ -146,7 +144,7 @@ final class DatabaseWriter {
         && db.call(this::seekSpace);
   }
 
-  /** Returns whether space is still short. */
+  /// Returns whether space is still short.
   private boolean seekSpace() throws RocksDBException, StorageException {
     Space space = measureSpace();
     if (space == Space.LOW && hasActiveWrites()) {
@@ -160,7 +158,7 @@ final class DatabaseWriter {
     return !writeDeferred() || space.compareTo(Space.LOW) >= 0;
   }
 
-  /** Estimates the size of a batch, which RocksDB would otherwise copy each time that it grows. */
+  /// Estimates the size of a batch, which RocksDB would otherwise copy each time that it grows.
   private static int reservedBytes(
       NavigableMap<byte[], Optional<byte[]>> changes, Collection<StateRecord> records) {
     long bytes = (long) TYPICAL_RECORD_BYTES * records.size();
@@ -181,7 +179,7 @@ final class DatabaseWriter {
     }
   }
 
-  /** Makes all writes durable, or fails with a retryable error if space is short. */
+  /// Makes all writes durable, or fails with a retryable error if space is short.
   void flush() throws RocksDBException, StorageException {
     if (measureSpace() == Space.EXHAUSTED && isFlushed()) {
       return;
@@ -206,10 +204,8 @@ final class DatabaseWriter {
     }
   }
 
-  /**
-   * Throws the error that has stopped RocksDB, if any. A stopped database still queues each flush
-   * request, drops one a second, and resumes only when none is left (RocksDB pull request 15132).
-   */
+  /// Throws the error that has stopped RocksDB, if any. A stopped database still queues each flush
+  /// request, drops one a second, and resumes only when none is left (RocksDB pull request 15132).
   private void requireRunning() throws RocksDBException {
     try (WriteOptions options = new WriteOptions();
         WriteBatch empty = new WriteBatch()) {
@@ -221,10 +217,8 @@ final class DatabaseWriter {
     }
   }
 
-  /**
-   * Throws if a failed checksum, write or fsync has stopped RocksDB in the background. The node may
-   * have seen only a failed read, and a new instance would forget the worse error.
-   */
+  /// Throws if a failed checksum, write or fsync has stopped RocksDB in the background. The node
+  /// may have seen only a failed read, and a new instance would forget the worse error.
   void requireReopenable() throws StorageException {
     try {
       if (db.hasInstance() || db.hasOpenFailedToSync()) {
@@ -240,7 +234,7 @@ final class DatabaseWriter {
     }
   }
 
-  /** Looks at each place in the order in which writes pass through, so that it misses none. */
+  /// Looks at each place in the order in which writes pass through, so that it misses none.
   private boolean isFlushed() throws RocksDBException {
     return deferred.isEmpty()
         && !hasActiveWrites()
@@ -262,7 +256,7 @@ final class DatabaseWriter {
         "the database in " + db.directory + " has no space left, or too many open files");
   }
 
-  /** A flush repeats an earlier lack of space until RocksDB has noticed that there is room. */
+  /// A flush repeats an earlier lack of space until RocksDB has noticed that there is room.
   void flushOnceResumed() throws RocksDBException, StorageException {
     long start = System.nanoTime();
     while (true) {

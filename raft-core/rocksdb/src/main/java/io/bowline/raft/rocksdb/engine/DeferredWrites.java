@@ -5,10 +5,8 @@ import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 
-/**
- * Writes that wait on the heap for disk space, merged into one transaction. A crash loses them,
- * like any other newest writes. The maps are never modified.
- */
+/// Writes that wait on the heap for disk space, merged into one transaction. A crash loses them,
+/// like any other newest writes. The maps are never modified.
 public record DeferredWrites(
     NavigableMap<byte[], Optional<byte[]>> changes, NavigableMap<byte[], StateRecord> records) {
   static final DeferredWrites NONE = new DeferredWrites(KeySpan.newMap(), KeySpan.newMap());
@@ -28,7 +26,7 @@ public record DeferredWrites(
     return changes.isEmpty() && records.isEmpty();
   }
 
-  /** Estimates the heap that the changes take. The group's settings bound the records. */
+  /// Estimates the heap that the changes take. The group's settings bound the records.
   long bytes() {
     long bytes = 0;
     for (var change : changes.entrySet()) {

@@ -21,10 +21,8 @@ import org.rocksdb.Env;
 import org.rocksdb.IndexType;
 import org.rocksdb.Priority;
 
-/**
- * The native options of one database, and its share of the process's memory and threads. Close it
- * after the database.
- */
+/// The native options of one database, and its share of the process's memory and threads. Close it
+/// after the database.
 public final class EngineOptions implements AutoCloseable {
   // Users may set only these options. Many others, such as FIFO compaction or a prefix extractor,
   // would lose data or change the results of scans.
@@ -55,19 +53,19 @@ public final class EngineOptions implements AutoCloseable {
           "periodic_compaction_seconds",
           "optimize_filters_for_hits");
 
-  /** RocksDB's default rises over time, and a rollback must be able to read the newest files. */
+  /// RocksDB's default rises over time, and a rollback must be able to read the newest files.
   private static final int TABLE_FORMAT_VERSION = 7;
 
   private static final int WRITE_BUFFERS = 3;
   private static final int BLOOM_BITS_PER_KEY = 10;
 
-  /** RocksDB's minimum. It keeps ten fewer table files open. */
+  /// RocksDB's minimum. It keeps ten fewer table files open.
   private static final int MIN_OPEN_FILES = 20;
 
   private static final long MEMORY_PER_OPEN_FILE = 128L << 10;
   private static final int CORES = Runtime.getRuntime().availableProcessors();
 
-  /** With up to seven jobs, RocksDB gives one to flushes and the others to compactions. */
+  /// With up to seven jobs, RocksDB gives one to flushes and the others to compactions.
   private static final int JOBS = Math.clamp(CORES / 2 + 1, 2, 7);
 
   private static final int MAX_FLUSH_THREADS = 64;
@@ -79,7 +77,7 @@ public final class EngineOptions implements AutoCloseable {
   final long bufferBytes;
   private final MemoryBudget budget;
 
-  /** Frees what this object holds, newest first. */
+  /// Frees what this object holds, newest first.
   private final Deque<Runnable> releases = new ArrayDeque<>();
 
   EngineOptions(MemoryBudget budget, Map<String, String> overrides) throws IOException {
@@ -189,11 +187,9 @@ public final class EngineOptions implements AutoCloseable {
     return object;
   }
 
-  /**
-   * All databases of a process share RocksDB's two pools, which never shrink. Each database gets a
-   * flush thread, so that one hung disk does not stall the others. Compactions are limited by the
-   * cores.
-   */
+  /// All databases of a process share RocksDB's two pools, which never shrink. Each database gets a
+  /// flush thread, so that one hung disk does not stall the others. Compactions are limited by the
+  /// cores.
   private static void growThreadPools(int databases) {
     Env pools = Env.getDefault();
     pools.incBackgroundThreadsIfNeeded(Math.min(databases, MAX_FLUSH_THREADS), Priority.HIGH);

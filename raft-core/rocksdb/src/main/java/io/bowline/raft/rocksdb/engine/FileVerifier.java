@@ -16,15 +16,13 @@ import org.rocksdb.RocksDB.LiveFiles;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
 
-/**
- * One pass of the scrubber over the files that RocksDB needs to open and to serve: the table files,
- * the manifest and {@code CURRENT}. It reads them from the device where direct I/O is supported,
- * because a cache would hide damage.
- *
- * <p>After each file, the pass writes as many zeros as the file has bytes, which makes the scrubber
- * pause. It holds no file, lock or snapshot meanwhile, so compactions may delete the remaining
- * files.
- */
+/// One pass of the scrubber over the files that RocksDB needs to open and to serve: the table
+/// files, the manifest and `CURRENT`. It reads them from the device where direct I/O is supported,
+/// because a cache would hide damage.
+///
+/// After each file, the pass writes as many zeros as the file has bytes, which makes the scrubber
+/// pause. It holds no file, lock or snapshot meanwhile, so compactions may delete the remaining
+/// files.
 final class FileVerifier implements StateSnapshot {
   private static final String MANIFEST = "MANIFEST-";
 
@@ -57,7 +55,7 @@ final class FileVerifier implements StateSnapshot {
     return db.rocks().getLiveFiles(/* flushMemtable= */ false);
   }
 
-  /** Returns the verified bytes. A failure counts only if it recurs, and the file is still live. */
+  /// Returns the verified bytes. A failure counts only if it recurs, and the file is still live.
   private long verifyIfLive(String file, long manifestBytes) {
     for (boolean isRetry = false; ; isRetry = true) {
       try {
@@ -93,7 +91,7 @@ final class FileVerifier implements StateSnapshot {
     }
   }
 
-  /** New options have an empty block cache. Without a filter policy, filters would not be read. */
+  /// New options have an empty block cache. Without a filter policy, filters would not be read.
   void verifyTable(Path path) throws RocksDBException, IOException {
     try (BloomFilter filter = new BloomFilter();
         Options options = new Options()) {

@@ -19,13 +19,11 @@ import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
-/**
- * The open RocksDB instance and its column families, with the lock that keeps them live.
- *
- * <p>RocksDB crashes the JVM if an object is used after it was freed. Every native call therefore
- * holds the shared lock and checks that its objects are live, and the objects that threads share
- * are freed only under the exclusive lock. An iterator never outlives one call.
- */
+/// The open RocksDB instance and its column families, with the lock that keeps them live.
+///
+/// RocksDB crashes the JVM if an object is used after it was freed. Every native call therefore
+/// holds the shared lock and checks that its objects are live, and the objects that threads share
+/// are freed only under the exclusive lock. An iterator never outlives one call.
 final class GuardedDatabase {
   // The names include the format version. RocksDB refuses to open a database that has a column
   // family that the caller does not list, so a release cannot misread a later format.
@@ -49,12 +47,12 @@ final class GuardedDatabase {
   private ColumnFamilyHandle records;
   private ColumnFamilyHandle tables;
 
-  /** Set before a close waits for the lock, so that a long restore gives up. */
+  /// Set before a close waits for the lock, so that a long restore gives up.
   private volatile boolean closed;
 
   private final AtomicBoolean mergesPaused = new AtomicBoolean();
 
-  /** Why there is no instance, or null if there is one. The accessors of the handles throw it. */
+  /// Why there is no instance, or null if there is one. The accessors of the handles throw it.
   private volatile @Nullable StorageException absence;
 
   @SuppressWarnings("NullAway.Init") // The handles are set before absence is first cleared.
@@ -64,7 +62,7 @@ final class GuardedDatabase {
     this.absence = notOpen();
   }
 
-  /** Opens or creates the database. Any earlier instance must be closed. */
+  /// Opens or creates the database. Any earlier instance must be closed.
   void open() throws StorageException {
     try {
       DatabaseOwnership.claim(directory);
@@ -104,7 +102,7 @@ final class GuardedDatabase {
     absence = null;
   }
 
-  /** Closes any instance without a flush. The caller must hold the exclusive lock. */
+  /// Closes any instance without a flush. The caller must hold the exclusive lock.
   void closeInstance() {
     if (hasInstance()) {
       absence = notOpen();
@@ -120,7 +118,7 @@ final class GuardedDatabase {
     return absence == null;
   }
 
-  /** Whether the last open failed in an fsync, which RocksDB reports only as text. */
+  /// Whether the last open failed in an fsync, which RocksDB reports only as text.
   boolean hasOpenFailedToSync() {
     StorageException reason = absence;
     return reason != null
@@ -135,7 +133,7 @@ final class GuardedDatabase {
     return handle;
   }
 
-  /** Empties the tables. The caller must hold the exclusive lock. */
+  /// Empties the tables. The caller must hold the exclusive lock.
   void recreateTables() throws RocksDBException {
     ColumnFamilyHandle old = tables();
     database.dropColumnFamily(old);
@@ -156,7 +154,7 @@ final class GuardedDatabase {
     return live(tables);
   }
 
-  /** Runs an action under the shared lock. */
+  /// Runs an action under the shared lock.
   void run(NativeAction action) {
     run(lock.readLock(), action);
   }
@@ -175,7 +173,7 @@ final class GuardedDatabase {
     run(lock.writeLock(), action);
   }
 
-  /** Computes a result under the shared lock. */
+  /// Computes a result under the shared lock.
   <T> T call(NativeCall<T> call) {
     return call(lock.readLock(), call);
   }
@@ -200,11 +198,9 @@ final class GuardedDatabase {
     }
   }
 
-  /**
-   * A compaction that meets damage stops all writes for good (RocksDB's db/error_handler.cc), so a
-   * damaged database must not compact. RocksDB then also lifts its limits on uncompacted files. The
-   * caller must hold the lock.
-   */
+  /// A compaction that meets damage stops all writes for good (RocksDB's db/error_handler.cc), so a
+  /// damaged database must not compact. RocksDB then also lifts its limits on uncompacted files.
+  /// The caller must hold the lock.
   void setMergesPaused(boolean paused) {
     if (mergesPaused.getAndSet(paused) == paused || !hasInstance()) {
       return;
@@ -223,7 +219,7 @@ final class GuardedDatabase {
     return mergesPaused.get();
   }
 
-  /** Makes all later calls fail. */
+  /// Makes all later calls fail.
   void markClosed() {
     closed = true;
   }

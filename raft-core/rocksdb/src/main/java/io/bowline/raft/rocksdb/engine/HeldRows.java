@@ -10,22 +10,20 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The rows that a sequence of {@linkplain HoldingEngine held} batches has changed. An empty value
- * is a deletion.
- *
- * <p>An instance never changes for its readers, which may be on any thread. Its successors share
- * its map, and add newer versions that it skips. Adding a batch therefore copies no earlier rows.
- */
+/// The rows that a sequence of [held][HoldingEngine] batches has changed. An empty value is a
+/// deletion.
+///
+/// An instance never changes for its readers, which may be on any thread. Its successors share its
+/// map, and add newer versions that it skips. Adding a batch therefore copies no earlier rows.
 public final class HeldRows {
   static final HeldRows NONE = new HeldRows(Collections.emptyNavigableMap(), new AtomicLong(), 0);
 
-  /** A row as the batch with this number has left it. */
+  /// A row as the batch with this number has left it.
   private record Version(long batch, Optional<byte[]> value, @Nullable Version older) {}
 
   private final NavigableMap<byte[], Version> newestVersions;
 
-  /** The heap that the shared map takes, including the versions that this instance skips. */
+  /// The heap that the shared map takes, including the versions that this instance skips.
   private final AtomicLong mapBytes;
 
   private final long batches;
@@ -37,7 +35,7 @@ public final class HeldRows {
     this.batches = batches;
   }
 
-  /** Returns these rows with one more batch. Apart from {@link #NONE}, each has one successor. */
+  /// Returns these rows with one more batch. Apart from [#NONE], each has one successor.
   HeldRows plus(Map<byte[], Optional<byte[]>> changes, long bytes) {
     NavigableMap<byte[], Version> shared =
         batches == 0 ? new ConcurrentSkipListMap<>(Arrays::compareUnsigned) : newestVersions;
@@ -48,7 +46,7 @@ public final class HeldRows {
     return new HeldRows(shared, sharedBytes, batches + 1);
   }
 
-  /** Returns the heap that the other instances keep in addition to this one. */
+  /// Returns the heap that the other instances keep in addition to this one.
   @SuppressWarnings("ReferenceEquality") // compares identities
   long extraBytesOf(Collection<HeldRows> others) {
     return others.stream()
@@ -59,14 +57,14 @@ public final class HeldRows {
         .sum();
   }
 
-  /** Returns the key's change, or null if it has none. */
+  /// Returns the key's change, or null if it has none.
   @SuppressWarnings("NullableOptional") // like Map.get, on a map whose empty values are deletions
   public @Nullable Optional<byte[]> get(byte[] key) {
     Version version = batches == 0 ? null : visible(newestVersions.get(key));
     return version == null ? null : version.value();
   }
 
-  /** Returns the first change that a scan of the span would visit, or null if there is none. */
+  /// Returns the first change that a scan of the span would visit, or null if there is none.
   public Map.@Nullable Entry<byte[], Optional<byte[]>> firstIn(KeySpan span) {
     Map.Entry<byte[], Version> row = batches == 0 ? null : span.firstIn(newestVersions);
     for (; row != null; row = span.past(row.getKey()).firstIn(newestVersions)) {

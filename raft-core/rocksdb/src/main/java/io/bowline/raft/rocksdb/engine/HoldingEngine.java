@@ -14,18 +14,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Holds the batches that the Raft log has not stored yet on the heap, in front of an {@link
- * Engine}. RocksDB may flush at any time, and a database that is ahead of its log does not open
- * (durability.md rule O5).
- *
- * <p>The tables must be read through this class, whose readers add the {@link HeldRows}. To a
- * handler, the held batches are like earlier commands of its own batch.
- *
- * <p>Owned by the thread that applies commands. Any thread may open a view, or run a sync task.
- */
+/// Holds the batches that the Raft log has not stored yet on the heap, in front of an [Engine].
+/// RocksDB may flush at any time, and a database that is ahead of its log does not open
+/// (durability.md rule O5).
+///
+/// The tables must be read through this class, whose readers add the [HeldRows]. To a handler, the
+/// held batches are like earlier commands of its own batch.
+///
+/// Owned by the thread that applies commands. Any thread may open a view, or run a sync task.
 public final class HoldingEngine {
-  /** About the heap that a batch and a row take, besides the keys and the values. */
+  /// About the heap that a batch and a row take, besides the keys and the values.
   private static final long BATCH_OVERHEAD_BYTES = 256;
 
   private static final long ROW_OVERHEAD_BYTES = 160;
@@ -48,13 +46,13 @@ public final class HoldingEngine {
 
   private final Engine engine;
 
-  /** Oldest first. Invariant: each is newer than everything in the engine. */
+  /// Oldest first. Invariant: each is newer than everything in the engine.
   private final Deque<Batch> held = new ArrayDeque<>();
 
-  /** The changes of {@link #held}. A batch leaves them only after the engine has it. */
+  /// The changes of [#held]. A batch leaves them only after the engine has it.
   private volatile HeldRows rows = HeldRows.NONE;
 
-  /** The rows of each open view, which keeps them on the heap after their release. */
+  /// The rows of each open view, which keeps them on the heap after their release.
   private final Map<Object, HeldRows> viewedRows = new ConcurrentHashMap<>();
 
   private long heldBytes;
@@ -64,12 +62,12 @@ public final class HoldingEngine {
     this.engine = engine;
   }
 
-  /** Returns a reader that is valid until the next write or release. */
+  /// Returns a reader that is valid until the next write or release.
   public Reader latest() {
     return new Overlay(engine.latest(), rows, () -> {});
   }
 
-  /** Like {@link #latest}; see {@link Engine#latestForQueries}. */
+  /// Like [#latest]; see [Engine#latestForQueries].
   public Reader latestForQueries() {
     return new Overlay(engine.latestForQueries(), rows, () -> {});
   }
@@ -93,12 +91,10 @@ public final class HoldingEngine {
     }
   }
 
-  /**
-   * Writes or holds a batch, and takes ownership of its changes.
-   *
-   * @param lastIndex is asked only after a node has begun to hold, because only a node's batch
-   *     knows its end
-   */
+  /// Writes or holds a batch, and takes ownership of its changes.
+  ///
+  /// @param lastIndex is asked only after a node has begun to hold, because only a node's batch
+  ///   knows its end
   public void write(
       NavigableMap<byte[], Optional<byte[]>> changes,
       List<StateRecord> records,
@@ -115,7 +111,7 @@ public final class HoldingEngine {
     }
   }
 
-  /** Implements {@link io.bowline.raft.SyncableState#holdWritesAfter}. */
+  /// Implements [io.bowline.raft.SyncableState#holdWritesAfter].
   public long holdWritesAfter(long index) {
     storedIndex = index;
     if (!held.isEmpty() && held.getFirst().lastIndex <= index) {
@@ -125,7 +121,7 @@ public final class HoldingEngine {
     return held.isEmpty() ? 0 : heldBytes + rows.extraBytesOf(viewedRows.values());
   }
 
-  /** Writes the oldest batches as one transaction. If that fails, they stay held. */
+  /// Writes the oldest batches as one transaction. If that fails, they stay held.
   private void release(List<Batch> due) {
     NavigableMap<byte[], Optional<byte[]>> changes = KeySpan.newMap();
     List<StateRecord> records = new ArrayList<>();
@@ -148,7 +144,7 @@ public final class HoldingEngine {
     rows = remaining;
   }
 
-  /** Implements {@link io.bowline.raft.SyncableState#discardHeldWrites}. */
+  /// Implements [io.bowline.raft.SyncableState#discardHeldWrites].
   public void discard() {
     held.clear();
     rows = HeldRows.NONE;
@@ -156,7 +152,7 @@ public final class HoldingEngine {
     storedIndex = Long.MAX_VALUE;
   }
 
-  /** Returns a task that makes all earlier writes durable, or fails if one is still held. */
+  /// Returns a task that makes all earlier writes durable, or fails if one is still held.
   public Runnable beginSync() {
     Batch newest = held.peekLast();
     if (newest == null) {

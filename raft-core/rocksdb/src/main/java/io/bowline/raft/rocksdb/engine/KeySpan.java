@@ -6,15 +6,15 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** An interval of stored keys, in unsigned byte order, with a scan direction. Immutable. */
+/// An interval of stored keys, in unsigned byte order, with a scan direction. Immutable.
 public final class KeySpan {
-  /** Contains every stored key, because those start with an ASCII table name. */
+  /// Contains every stored key, because those start with an ASCII table name.
   public static final KeySpan ALL = new KeySpan(new byte[] {0}, new byte[] {(byte) 0x80}, false);
 
-  /** Inclusive. */
+  /// Inclusive.
   public final byte[] start;
 
-  /** Exclusive. */
+  /// Exclusive.
   public final byte[] end;
 
   public final boolean descending;
@@ -25,7 +25,7 @@ public final class KeySpan {
     this.descending = descending;
   }
 
-  /** The prefix must contain a byte other than 0xFF, as every table name does. */
+  /// The prefix must contain a byte other than 0xFF, as every table name does.
   public static KeySpan startingWith(byte[] prefix) {
     int length = prefix.length;
     while (prefix[length - 1] == (byte) 0xFF) {
@@ -36,7 +36,7 @@ public final class KeySpan {
     return new KeySpan(prefix, end, false);
   }
 
-  /** Returns the least key that is greater than the given one. */
+  /// Returns the least key that is greater than the given one.
   public static byte[] successor(byte[] key) {
     return Arrays.copyOf(key, key.length + 1);
   }
@@ -57,7 +57,7 @@ public final class KeySpan {
     return new KeySpan(start, end, !descending);
   }
 
-  /** Returns the part that a scan has yet to visit after the key. */
+  /// Returns the part that a scan has yet to visit after the key.
   public KeySpan past(byte[] key) {
     return descending ? before(key) : from(successor(key));
   }
@@ -70,18 +70,18 @@ public final class KeySpan {
     return Arrays.compareUnsigned(start, key) <= 0 && Arrays.compareUnsigned(key, end) < 0;
   }
 
-  /** Compares two keys in the direction of the scan. */
+  /// Compares two keys in the direction of the scan.
   public int compare(byte[] a, byte[] b) {
     return descending ? Arrays.compareUnsigned(b, a) : Arrays.compareUnsigned(a, b);
   }
 
-  /** Returns a view of the map's entries that a scan would visit, in its order. */
+  /// Returns a view of the map's entries that a scan would visit, in its order.
   <V> NavigableMap<byte[], V> partOf(NavigableMap<byte[], V> map) {
     NavigableMap<byte[], V> part = map.subMap(start, true, end, false);
     return descending ? part.descendingMap() : part;
   }
 
-  /** Returns the first of the map's entries that a scan would visit. */
+  /// Returns the first of the map's entries that a scan would visit.
   public <V> Map.@Nullable Entry<byte[], V> firstIn(NavigableMap<byte[], V> map) {
     Map.Entry<byte[], V> first = descending ? map.lowerEntry(end) : map.ceilingEntry(start);
     return first != null && contains(first.getKey()) ? first : null;

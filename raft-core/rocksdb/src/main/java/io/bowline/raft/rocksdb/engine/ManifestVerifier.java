@@ -12,11 +12,11 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.zip.CRC32C;
 
-/** Verifies RocksDB's manifest, and the file {@code CURRENT} that names it, without RocksDB. */
+/// Verifies RocksDB's manifest, and the file `CURRENT` that names it, without RocksDB.
 final class ManifestVerifier {
   static final String CURRENT = "CURRENT";
 
-  /** {@link DiskFile} uses the page cache for shorter reads. A multiple of the manifest's block. */
+  /// [DiskFile] uses the page cache for shorter reads. A multiple of the manifest's block.
   private static final int READ_BYTES = 64 << 10;
 
   // The manifest's format, from RocksDB's db/log_format.h and util/crc32c.h. A record has a masked
@@ -26,15 +26,14 @@ final class ManifestVerifier {
   private static final int CRC_ROTATION = 15;
   private static final int CRC_DELTA = 0xa282ead8;
 
-  /** The "recyclable" types, on which {@code Reader::ReadPhysicalRecord} loops in a manifest. */
+  /// The "recyclable" types, on which `Reader::ReadPhysicalRecord` loops in a manifest.
   private static final Set<Integer> HANGING_TYPES = Set.of(5, 6, 7, 8, 11, 131);
 
   private ManifestVerifier() {}
 
-  /**
-   * Refuses a corrupt record, because RocksDB can spin for ever on certain wrong types. A record
-   * passes if it is zero-filled, or incomplete and of any other type, because a crash can leave it.
-   */
+  /// Refuses a corrupt record, because RocksDB can spin for ever on certain wrong types. A record
+  /// passes if it is zero-filled, or incomplete and of any other type, because a crash can leave
+  /// it.
   static void verifyBeforeOpen(Disk disk, Path directory) throws IOException {
     if (disk.exists(directory.resolve(CURRENT))) {
       Path manifest = readCurrent(disk, directory);
@@ -42,7 +41,7 @@ final class ManifestVerifier {
     }
   }
 
-  /** Returns the manifest's path. {@code CURRENT} has no checksum, but must name a file. */
+  /// Returns the manifest's path. `CURRENT` has no checksum, but must name a file.
   static Path readCurrent(Disk disk, Path directory) throws IOException {
     Path path = directory.resolve(CURRENT);
     ByteBuffer content = ByteBuffer.allocate(READ_BYTES);
@@ -56,7 +55,7 @@ final class ManifestVerifier {
     return directory.resolve(text.strip());
   }
 
-  /** Verifies the records in the first {@code bytes}. An open database keeps appending more. */
+  /// Verifies the records in the first `bytes`. An open database keeps appending more.
   static void verify(Disk disk, Path path, long bytes, boolean mayBeTorn) throws IOException {
     try (DiskFile file = disk.open(path)) {
       ByteBuffer blocks = ByteBuffer.allocate(READ_BYTES).order(ByteOrder.LITTLE_ENDIAN);
@@ -77,7 +76,7 @@ final class ManifestVerifier {
     }
   }
 
-  /** Returns the size that the record's header states, or the maximum if that is incomplete. */
+  /// Returns the size that the record's header states, or the maximum if that is incomplete.
   private static int recordBytes(ByteBuffer blocks, int start) {
     return blocks.limit() - start < HEADER_BYTES
         ? Integer.MAX_VALUE
@@ -93,7 +92,7 @@ final class ManifestVerifier {
     return bytes > bytesLeft ? !HANGING_TYPES.contains(type) : bytes == HEADER_BYTES && type == 0;
   }
 
-  /** The CRC covers the type and the payload. */
+  /// The CRC covers the type and the payload.
   private static boolean isIntact(ByteBuffer blocks, int start) {
     int bytes = recordBytes(blocks, start);
     if (bytes > blocks.limit() - start) {

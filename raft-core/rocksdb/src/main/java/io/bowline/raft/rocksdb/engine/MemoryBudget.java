@@ -7,13 +7,11 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.Cache;
 import org.rocksdb.LRUCache;
 
-/**
- * The memory of one or more databases: half is caches, and half is write buffers. Each database has
- * a small {@link ScanCache}, and all share one block cache. Thread-safe.
- *
- * <p>The write buffers are divided evenly. Under RocksDB's {@code WriteBufferManager}, idle
- * databases would keep their memory and force a busy one to flush after every few writes.
- */
+/// The memory of one or more databases: half is caches, and half is write buffers. Each database
+/// has a small [ScanCache], and all share one block cache. Thread-safe.
+///
+/// The write buffers are divided evenly. Under RocksDB's `WriteBufferManager`, idle databases would
+/// keep their memory and force a busy one to flush after every few writes.
 public final class MemoryBudget {
   static final long MIN_DATABASE_BYTES = 4L << 20;
   private static final long MAX_SCAN_CACHE_BYTES = 4L << 20;
@@ -23,7 +21,7 @@ public final class MemoryBudget {
   private final int maxDatabases;
   private int databases;
 
-  /** Not null while a database is open. */
+  /// Not null while a database is open.
   private @Nullable Cache cache;
 
   public MemoryBudget(long bytes, int maxDatabases) {
@@ -50,15 +48,13 @@ public final class MemoryBudget {
     return Math.min(bytesPerDatabase() / 64, MAX_SCAN_CACHE_BYTES);
   }
 
-  /**
-   * Returns how much a scan cache may hold now. The caches of a process also share a small part of
-   * the heap, because the budgets of many databases can add up to more than the whole heap.
-   */
+  /// Returns how much a scan cache may hold now. The caches of a process also share a small part of
+  /// the heap, because the budgets of many databases can add up to more than the whole heap.
   long scanCacheLimit(int openDatabases) {
     return Math.min(scanCacheBytes(), SCAN_CACHE_HEAP_BYTES / Math.max(1, openDatabases));
   }
 
-  /** Takes one database's share, and returns the cache, which is valid until {@link #release}. */
+  /// Takes one database's share, and returns the cache, which is valid until [#release].
   synchronized Cache acquire() throws IOException {
     if (databases == maxDatabases) {
       throw new IOException(

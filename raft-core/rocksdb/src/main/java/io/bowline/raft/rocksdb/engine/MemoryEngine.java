@@ -13,15 +13,13 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An engine on the heap, for the simulator. It is deterministic, and can lose unsynced writes. Each
- * view copies the tables, so it suits only small states.
- */
+/// An engine on the heap, for the simulator. It is deterministic, and can lose unsynced writes.
+/// Each view copies the tables, so it suits only small states.
 public final class MemoryEngine implements Engine {
-  /** Older writes become durable without a sync, as when RocksDB flushes a full write buffer. */
+  /// Older writes become durable without a sync, as when RocksDB flushes a full write buffer.
   private static final int MAX_UNSYNCED_WRITES = 256;
 
-  /** The changes that undo one write. */
+  /// The changes that undo one write.
   private record Undo(
       NavigableMap<byte[], Optional<byte[]>> tables,
       NavigableMap<byte[], Optional<byte[]>> records) {}
@@ -30,13 +28,13 @@ public final class MemoryEngine implements Engine {
   private final NavigableMap<byte[], byte[]> records = KeySpan.newMap();
   private final Reader latest = new MapView(tables);
 
-  /** One element for each write that is not durable, oldest first. */
+  /// One element for each write that is not durable, oldest first.
   private final Deque<Undo> unsynced = new ArrayDeque<>();
 
   private long writeCount;
   private boolean closed;
 
-  /** Returns a copy that has lost none, some or all of the unsynced writes. */
+  /// Returns a copy that has lost none, some or all of the unsynced writes.
   public synchronized MemoryEngine afterCrash() {
     MemoryEngine survivor = new MemoryEngine();
     survivor.tables.putAll(tables);
@@ -85,7 +83,7 @@ public final class MemoryEngine implements Engine {
     markDurable(writeCount - MAX_UNSYNCED_WRITES);
   }
 
-  /** Makes the changes, and returns those that undo them. */
+  /// Makes the changes, and returns those that undo them.
   private static NavigableMap<byte[], Optional<byte[]>> change(
       NavigableMap<byte[], byte[]> target, NavigableMap<byte[], Optional<byte[]>> changes) {
     NavigableMap<byte[], Optional<byte[]>> undo = KeySpan.newMap();

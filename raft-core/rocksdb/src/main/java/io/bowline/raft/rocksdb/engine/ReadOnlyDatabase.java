@@ -22,21 +22,19 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
-/** Reads the database of a stopped node without changing any of its files. */
+/// Reads the database of a stopped node without changing any of its files.
 public final class ReadOnlyDatabase {
   private static final int MAX_OPEN_FILES = 256;
   private static final Pattern TABLE_FILE = Pattern.compile("\\d+\\.sst(?=:)");
 
-  /** Receives Bowline's records and the rows, which are valid only during the call. */
+  /// Receives Bowline's records and the rows, which are valid only during the call.
   public interface Visitor {
     void visit(List<StateRecord> records, Engine.EntrySource rows) throws Exception;
   }
 
   private ReadOnlyDatabase() {}
 
-  /**
-   * Visits the rows from {@code start} on. Do not call it in a process that has the database open.
-   */
+  /// Visits the rows from `start` on. Do not call it in a process that has the database open.
   public static void read(Path directory, byte[] start, Visitor visitor) throws Exception {
     requireStopped(directory);
     ManifestVerifier.verifyBeforeOpen(FileDisk.forReading(), directory.toRealPath());
@@ -69,7 +67,7 @@ public final class ReadOnlyDatabase {
     }
   }
 
-  /** A read-only open ignores RocksDB's lock, and would miss a running node's unflushed writes. */
+  /// A read-only open ignores RocksDB's lock, and would miss a running node's unflushed writes.
   private static void requireStopped(Path directory) throws IOException {
     Path lock = directory.resolve("LOCK");
     if (!FileDisk.forReading().exists(lock)) {

@@ -21,17 +21,15 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 
-/**
- * The readers of the tables: two for the latest state, and the open views. It tracks the views so
- * that a restore or a close can release their RocksDB snapshots. Thread-safe.
- */
+/// The readers of the tables: two for the latest state, and the open views. It tracks the views so
+/// that a restore or a close can release their RocksDB snapshots. Thread-safe.
 final class ReaderRegistry {
   private static final int MAX_PAGE_BYTES = 256 << 10;
 
-  /** Only a long scan reads pages of this many entries. It must not evict the cached blocks. */
+  /// Only a long scan reads pages of this many entries. It must not evict the cached blocks.
   private static final int UNCACHED_PAGE_ENTRIES = 256;
 
-  /** The deleted keys that one step of a probe may skip. */
+  /// The deleted keys that one step of a probe may skip.
   private static final long MAX_PROBE_SKIPS = 100_000;
 
   private static final int MAX_READ_ATTEMPTS = 600;
@@ -74,7 +72,7 @@ final class ReaderRegistry {
     });
   }
 
-  /** Implements {@link Engine#probe}. */
+  /// Implements [Engine#probe].
   @Nullable List<Map.Entry<byte[], byte[]>> probe(KeySpan span, int limit) {
     Deque<Map.Entry<byte[], byte[]>> page = new ArrayDeque<>();
     boolean isComplete = db.call(() -> db.hasInstance() && tryToFill(page, span, limit));
@@ -97,12 +95,12 @@ final class ReaderRegistry {
     }
   }
 
-  /** Closes every view. The caller must hold the exclusive lock. */
+  /// Closes every view. The caller must hold the exclusive lock.
   void releaseViews() {
     views.forEach(SnapshotView::release);
   }
 
-  /** Reads the tables at a snapshot, or at their latest state if there is none. */
+  /// Reads the tables at a snapshot, or at their latest state if there is none.
   private class FamilyReader implements Reader {
     final ReadOptions pointReads;
     final @Nullable Snapshot snapshot;
@@ -112,7 +110,7 @@ final class ReaderRegistry {
       this.snapshot = snapshot;
     }
 
-    /** Runs a read while this reader's native objects cannot be freed. */
+    /// Runs a read while this reader's native objects cannot be freed.
     <T> T read(NativeCall<T> read) {
       return db.call(read);
     }
@@ -151,7 +149,7 @@ final class ReaderRegistry {
       super(pointReads, null);
     }
 
-    /** A read may have to open a file. A batch cannot be repeated, so it waits for a descriptor. */
+    /// A read may have to open a file. A batch cannot be repeated, so it waits for a descriptor.
     @Override
     <T> T read(NativeCall<T> read) {
       for (int attempt = 1; ; attempt++) {
@@ -235,10 +233,8 @@ final class ReaderRegistry {
     return false;
   }
 
-  /**
-   * A RocksDB snapshot, which is live while it is in {@link #views}. Its own monitor keeps it from
-   * being released under a read, so that closing a view does not stall the rest of the engine.
-   */
+  /// A RocksDB snapshot, which is live while it is in [#views]. Its own monitor keeps it from being
+  /// released under a read, so that closing a view does not stall the rest of the engine.
   private final class SnapshotView extends FamilyReader implements View {
     private final DeferredWrites deferredAtStart = deferred.get();
 
@@ -273,7 +269,7 @@ final class ReaderRegistry {
       }
     }
 
-    /** The caller must hold either lock. */
+    /// The caller must hold either lock.
     synchronized void release() {
       if (views.remove(this)) {
         pointReads.close();

@@ -30,30 +30,28 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.SstFileWriter;
 import org.rocksdb.WriteOptions;
 
-/**
- * The engine on RocksDB, with one column family for the tables and one for Bowline's records.
- *
- * <p><b>Durability.</b> RocksDB's write-ahead log is off, because the Raft log already holds every
- * command. A write becomes durable when the write buffers are flushed, which is atomic across the
- * column families. A crash therefore returns the database to an earlier write, and the node replays
- * the rest.
- *
- * <p>{@link DatabaseWriter} handles a full disk, {@link ReaderRegistry} serves the reads, and
- * {@link GuardedDatabase} keeps native objects from being used after they were freed.
- */
+/// The engine on RocksDB, with one column family for the tables and one for Bowline's records.
+///
+/// **Durability.** RocksDB's write-ahead log is off, because the Raft log already holds every
+/// command. A write becomes durable when the write buffers are flushed, which is atomic across the
+/// column families. A crash therefore returns the database to an earlier write, and the node
+/// replays the rest.
+///
+/// [DatabaseWriter] handles a full disk, [ReaderRegistry] serves the reads, and [GuardedDatabase]
+/// keeps native objects from being used after they were freed.
 public final class RocksEngine implements Engine {
   private static final long CLOSE_POLL_NANOS = 10_000_000L;
   private static final long CLOSE_PATIENCE_NANOS = 5_000_000_000L;
   private static final long RESTORED_FILE_BYTES = 64L << 20;
 
-  /** How much larger the tables were before compression, when their files had this size. */
+  /// How much larger the tables were before compression, when their files had this size.
   private record Compression(long storedBytes, double ratio) {}
 
   private final Path directory;
   private final DatabaseVolume volume;
   private final GuardedDatabase db;
 
-  /** The native objects that live as long as the engine, newest first. */
+  /// The native objects that live as long as the engine, newest first.
   private final Deque<AbstractNativeReference> owned = new ArrayDeque<>();
 
   private final EngineOptions engineOptions;
@@ -62,24 +60,20 @@ public final class RocksEngine implements Engine {
   private final FileVerifier verifier;
   private final SmallFileCompactor compactor;
 
-  /**
-   * Agrees with the latest state of the tables. Guarded by its own monitor, which is held across
-   * the read or write that it records, and is taken inside the lock of {@link #db}.
-   */
+  /// Agrees with the latest state of the tables. Guarded by its own monitor, which is held across
+  /// the read or write that it records, and is taken inside the lock of [#db].
   private final ReadCache cache;
 
   private volatile Compression compression = new Compression(0, 1);
 
-  /**
-   * The gate that has approved a healing, until the old files go. Guarded by the exclusive lock.
-   */
+  /// The gate that has approved a healing, until the old files go. Guarded by the exclusive lock.
   private @Nullable HealingGate healing;
 
   public RocksEngine(Path directory, long memoryBytes) throws IOException {
     this(directory, new MemoryBudget(memoryBytes, 1), Map.of(), new FileDisk());
   }
 
-  /** Opens the database. {@code disk} reports the free space, and serves the scrubber. */
+  /// Opens the database. `disk` reports the free space, and serves the scrubber.
   public RocksEngine(Path directory, MemoryBudget budget, Map<String, String> options, Disk disk)
       throws IOException {
     this.directory = directory;
@@ -101,7 +95,7 @@ public final class RocksEngine implements Engine {
     }
   }
 
-  /** After an approval, the engine has no instance until {@link #recreate}. */
+  /// After an approval, the engine has no instance until [#recreate].
   private void openOrAwaitHealing() throws IOException {
     HealingGate gate = HealingGate.CURRENT.get();
     // Read twice, because a faulty cable or memory can garble one read of intact data.
@@ -119,7 +113,7 @@ public final class RocksEngine implements Engine {
     }
   }
 
-  /** Frees the native objects, after the database was closed or has failed to open. */
+  /// Frees the native objects, after the database was closed or has failed to open.
   private void free() {
     db.markClosed();
     owned.forEach(AbstractNativeReference::close);
@@ -232,7 +226,7 @@ public final class RocksEngine implements Engine {
     replaceInstance(() -> {});
   }
 
-  /** Only a new instance forgets a background error. The node may repeat a call that fails. */
+  /// Only a new instance forgets a background error. The node may repeat a call that fails.
   private void replaceInstance(NativeAction whileClosed) {
     db.runExclusively(() -> {
       if (volume.measure() == Space.EXHAUSTED) {
@@ -253,7 +247,7 @@ public final class RocksEngine implements Engine {
     }
   }
 
-  /** Writes sorted files and moves them into the database, which syncs them. */
+  /// Writes sorted files and moves them into the database, which syncs them.
   private void ingest(EntrySource entries) throws RocksDBException, IOException {
     Path file = directory.resolve("restore.tmp");
     try (Options options = new Options(engineOptions.database, engineOptions.tables);
@@ -301,7 +295,7 @@ public final class RocksEngine implements Engine {
     });
   }
 
-  /** Measuring reads every file that is not open, so it waits for an eighth of growth or loss. */
+  /// Measuring reads every file that is not open, so it waits for an eighth of growth or loss.
   private double compressionRatio(long stored) throws RocksDBException {
     Compression last = compression;
     if (Math.abs(stored - last.storedBytes()) <= last.storedBytes() / 8) {
@@ -359,7 +353,7 @@ public final class RocksEngine implements Engine {
     }
   }
 
-  /** A write that stalled before the disk filled up waits inside RocksDB, with the shared lock. */
+  /// A write that stalled before the disk filled up waits inside RocksDB, with the shared lock.
   private void failStalledWrite() {
     db.lock.readLock().lock();
     try {

@@ -7,15 +7,13 @@ import java.util.NavigableMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Remembers the whole contents of key ranges that queries found nearly empty, and adds later writes
- * to them. A watch that follows the end of a range then needs no RocksDB iterator.
- *
- * <p>Only queries read it, so a mistake here cannot make a replica diverge. It starts again from
- * empty when it is full, which costs each watch one scan.
- *
- * <p>Not thread-safe.
- */
+/// Remembers the whole contents of key ranges that queries found nearly empty, and adds later
+/// writes to them. A watch that follows the end of a range then needs no RocksDB iterator.
+///
+/// Only queries read it, so a mistake here cannot make a replica diverge. It starts again from
+/// empty when it is full, which costs each watch one scan.
+///
+/// Not thread-safe.
 final class ScanCache {
   private static final int MAX_FIRST_ENTRIES = 8;
   private static final int MAX_ENTRY_BYTES = 4 << 10;
@@ -23,27 +21,27 @@ final class ScanCache {
 
   private final LongSupplier maxBytes;
 
-  /** Maps the start of each known range to its exclusive end. No two overlap. */
+  /// Maps the start of each known range to its exclusive end. No two overlap.
   private final NavigableMap<byte[], byte[]> ranges = KeySpan.newMap();
 
-  /** Invariant: holds exactly the entries that RocksDB has in the known ranges. */
+  /// Invariant: holds exactly the entries that RocksDB has in the known ranges.
   private final NavigableMap<byte[], byte[]> entries = KeySpan.newMap();
 
-  /** Counts everything that was added since the last {@link #clear}. */
+  /// Counts everything that was added since the last [#clear].
   private long bytes;
 
   ScanCache(LongSupplier maxBytes) {
     this.maxBytes = maxBytes;
   }
 
-  /** Returns the span's entries in its order, or null if they are not known. */
+  /// Returns the span's entries in its order, or null if they are not known.
   @Nullable NavigableMap<byte[], byte[]> get(KeySpan span) {
     Map.Entry<byte[], byte[]> range = ranges.floorEntry(span.start);
     boolean isKnown = range != null && Arrays.compareUnsigned(span.end, range.getValue()) <= 0;
     return isKnown ? span.partOf(entries) : null;
   }
 
-  /** Records all entries of a span, which replaces the ranges that it overlaps. */
+  /// Records all entries of a span, which replaces the ranges that it overlaps.
   void onRead(KeySpan span, Collection<Map.Entry<byte[], byte[]>> all) {
     if (all.size() > MAX_FIRST_ENTRIES) {
       return;

@@ -12,25 +12,23 @@ import org.rocksdb.LevelMetaData;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileMetaData;
 
-/**
- * Compacts runs of small table files, so that the number of files follows the size of the data.
- *
- * <p>Each sync writes a file. If its keys overlap no other file, as rising keys do, RocksDB moves
- * it to the last level and never rewrites it. Bowline's own records need no help, because every
- * batch overwrites one of them.
- *
- * <p>A <i>run</i> consists of {@link #RUN_FILES} adjacent files of one level, which together fit
- * into one file. None may be larger than all the others together, so the number of times that a row
- * is rewritten grows only logarithmically.
- *
- * <p>Runs on the thread of a sync. Thread-safe, because RocksDB refuses to compact a file twice.
- */
+/// Compacts runs of small table files, so that the number of files follows the size of the data.
+///
+/// Each sync writes a file. If its keys overlap no other file, as rising keys do, RocksDB moves it
+/// to the last level and never rewrites it. Bowline's own records need no help, because every batch
+/// overwrites one of them.
+///
+/// A *run* consists of [#RUN_FILES] adjacent files of one level, which together fit into one file.
+/// None may be larger than all the others together, so the number of times that a row is rewritten
+/// grows only logarithmically.
+///
+/// Runs on the thread of a sync. Thread-safe, because RocksDB refuses to compact a file twice.
 final class SmallFileCompactor {
   private static final GuardedLogger LOG = GuardedLogger.of(SmallFileCompactor.class);
   private static final int RUN_FILES = 16;
   private static final long MAX_RUN_BYTES = 64L << 20;
 
-  /** No run starts after this time, so a large backlog is spread over several syncs. */
+  /// No run starts after this time, so a large backlog is spread over several syncs.
   private static final long BUDGET_NANOS = 2_000_000_000L;
 
   private record Run(int level, List<String> files, long bytes) {}
@@ -48,7 +46,7 @@ final class SmallFileCompactor {
     this.maxRunBytes = Math.min(targetFileBytes, MAX_RUN_BYTES);
   }
 
-  /** Throws no exception, because the sync has already succeeded. The next sync tries again. */
+  /// Throws no exception, because the sync has already succeeded. The next sync tries again.
   void compact() {
     long start = System.nanoTime();
     try {
@@ -92,10 +90,8 @@ final class SmallFileCompactor {
     return runs;
   }
 
-  /**
-   * RocksDB stops all writes if a compaction meets damage, or runs out of space or descriptors, so
-   * this checks for those first. The scrubber reports a damaged file.
-   */
+  /// RocksDB stops all writes if a compaction meets damage, or runs out of space or descriptors, so
+  /// this checks for those first. The scrubber reports a damaged file.
   private boolean tryCompact(Run run) {
     if (db.areMergesPaused() || !volume.hasRoomFor(2 * run.bytes(), RUN_FILES)) {
       return false;

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.RocksDB;
 
-/** RocksDB lists no column family, and reports no error, if it lacks a file descriptor. */
+/// RocksDB lists no column family, and reports no error, if it lacks a file descriptor.
 class DatabaseOwnershipTest {
   @TempDir private Path directory;
 
@@ -56,7 +56,7 @@ class DatabaseOwnershipTest {
         .isEqualTo(PosixFilePermissions.fromString("rwxrwx---"));
   }
 
-  /** Without that bit, the group could not read the files under a umask of 027. */
+  /// Without that bit, the group could not read the files under a umask of 027.
   @Test
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux")
   void closingKeepsTheSetgidBit() throws IOException {
@@ -95,7 +95,7 @@ class DatabaseOwnershipTest {
             result -> assertThat(result).contains("chmod o-rwx " + inShared));
   }
 
-  /** Claims each directory, and prints the result. */
+  /// Claims each directory, and prints the result.
   static final class Child {
     public static void main(String[] directories) {
       for (String directory : directories) {
@@ -109,7 +109,7 @@ class DatabaseOwnershipTest {
     }
   }
 
-  /** Claims in a process that can change the modes only of its own files. */
+  /// Claims in a process that can change the modes only of its own files.
   private static List<String> claimUnprivileged(String umask, Path... directories)
       throws IOException {
     List<String> command = new ArrayList<>(List.of("setpriv", "--bounding-set=-fowner"));

@@ -13,7 +13,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
 class RocksErrorsTest {
-  /** The texts are those of RocksDB's env/io_posix.cc, with glibc and musl. */
+  /// The texts are those of RocksDB's env/io_posix.cc, with glibc and musl.
   @ParameterizedTest
   @CsvSource({
     "While pread offset 4096 len 512: /db/000012.sst: Input/output error, true",

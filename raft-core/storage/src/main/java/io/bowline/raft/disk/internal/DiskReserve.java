@@ -8,47 +8,43 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
-/**
- * Holds disk space for the writes that must succeed on a full disk, such as those of a restart or
- * of freeing space (durability.md rule D-e).
- *
- * <p>The space is held by a file in the data directory. The file is never read, and may be missing
- * or incomplete at any time. A log calls {@link #require} before each ordinary write, so such
- * writes cannot consume the space that {@link #run} has released.
- *
- * <p>Thread-safe. The caller must hold the directory's lock.
- */
+/// Holds disk space for the writes that must succeed on a full disk, such as those of a restart or
+/// of freeing space (durability.md rule D-e).
+///
+/// The space is held by a file in the data directory. The file is never read, and may be missing or
+/// incomplete at any time. A log calls [#require] before each ordinary write, so such writes cannot
+/// consume the space that [#run] has released.
+///
+/// Thread-safe. The caller must hold the directory's lock.
 public final class DiskReserve {
-  /** The name of the file in the data directory. */
+  /// The name of the file in the data directory.
   public static final String NAME = "reserve";
 
-  /** Covers the metadata files and the new segment that a start writes. */
+  /// Covers the metadata files and the new segment that a start writes.
   private static final int BASE_BYTES = 96 << 10;
 
-  /** The initial size, which suffices for log writes of up to 64 KiB. */
+  /// The initial size, which suffices for log writes of up to 64 KiB.
   private static final int MIN_BYTES = BASE_BYTES + (64 << 10);
 
   private static final int STEP_BYTES = 256 << 10;
 
-  /** Growth beyond this size is attempted only if the free space suggests that it will succeed. */
+  /// Growth beyond this size is attempted only if the free space suggests that it will succeed.
   private static final long UNCHECKED_BYTES = 4 << 20;
 
-  /** Copy-on-write file systems report free space late, and need some for their own metadata. */
+  /// Copy-on-write file systems report free space late, and need some for their own metadata.
   private static final long COPY_ON_WRITE_MARGIN_BYTES = 16 << 20;
 
   private static final ByteBuffer ZEROS = DiskFile.memory(STEP_BYTES).asReadOnlyBuffer();
 
-  /** For copy-on-write file systems, which may compress zeros to nothing. */
+  /// For copy-on-write file systems, which may compress zeros to nothing.
   private static final ByteBuffer INCOMPRESSIBLE = incompressibleBytes();
 
-  /**
-   * Disk I/O that can safely be repeated after it failed for lack of space.
-   *
-   * @param <T> the type of the result
-   */
+  /// Disk I/O that can safely be repeated after it failed for lack of space.
+  ///
+  /// @param <T> the type of the result
   @FunctionalInterface
   public interface Operation<T> {
-    /** Performs the I/O and returns its result. */
+    /// Performs the I/O and returns its result.
     T call() throws IOException;
   }
 
@@ -57,10 +53,10 @@ public final class DiskReserve {
   private final Path file;
   private final boolean copyOnWrite;
 
-  /** A lower bound on the file's size. Written only while holding this object's monitor. */
+  /// A lower bound on the file's size. Written only while holding this object's monitor.
   private volatile long heldBytes;
 
-  /** Creates the reserve of an existing data directory. Writes nothing. */
+  /// Creates the reserve of an existing data directory. Writes nothing.
   public DiskReserve(Disk disk, Path directory) {
     this.disk = disk;
     this.directory = directory;
@@ -80,14 +76,12 @@ public final class DiskReserve {
     return bytes.asReadOnlyBuffer();
   }
 
-  /**
-   * Grows the reserve, if necessary, before an ordinary log write. On a copy-on-write file system,
-   * where preallocation guarantees nothing, also checks the free space.
-   *
-   * @param writeBytes the size of the write; a start after a crash must be able to copy it
-   * @param extraBytes further space to hold
-   * @throws IOException if that fails; retryable if the write should wait
-   */
+  /// Grows the reserve, if necessary, before an ordinary log write. On a copy-on-write file system,
+  /// where preallocation guarantees nothing, also checks the free space.
+  ///
+  /// @param writeBytes the size of the write; a start after a crash must be able to copy it
+  /// @param extraBytes further space to hold
+  /// @throws IOException if that fails; retryable if the write should wait
   public void require(long writeBytes, long extraBytes) throws IOException {
     long wanted = BASE_BYTES + writeBytes + extraBytes;
     if (copyOnWrite) {
@@ -100,10 +94,8 @@ public final class DiskReserve {
     }
   }
 
-  /**
-   * Returns whether a write of this many bytes fits without the reserve; false if the free space is
-   * unknown. For writes that can be postponed.
-   */
+  /// Returns whether a write of this many bytes fits without the reserve; false if the free space
+  /// is unknown. For writes that can be postponed.
   public boolean hasFreeSpace(long writeBytes) {
     long margin = copyOnWrite ? COPY_ON_WRITE_MARGIN_BYTES : 0;
     try {
@@ -113,7 +105,7 @@ public final class DiskReserve {
     }
   }
 
-  /** Creates the reserve when a directory opens, unless space or file descriptors are short. */
+  /// Creates the reserve when a directory opens, unless space or file descriptors are short.
   public void createIfPossible() throws IOException {
     try {
       require(0, 0);
@@ -163,7 +155,7 @@ public final class DiskReserve {
     }
   }
 
-  /** Runs the action. If it fails for lack of space, releases the reserve and runs it again. */
+  /// Runs the action. If it fails for lack of space, releases the reserve and runs it again.
   public void run(Completion.Action action) throws IOException {
     call(() -> {
       action.run();
@@ -171,7 +163,7 @@ public final class DiskReserve {
     });
   }
 
-  /** Like {@link #run}, for an operation with a result. */
+  /// Like [#run], for an operation with a result.
   public <T> T call(Operation<T> operation) throws IOException {
     try {
       return operation.call();

@@ -13,29 +13,22 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.Objects;
 
-/**
- * Decides whether a disk error is {@linkplain StorageException#isRetryable retryable} from the
- * operation that failed (durability.md rule D-e). Both storages access their disk through this
- * class.
- *
- * <ul>
- *   <li>A failed fsync is final, even if it reports a full disk. The kernel may have dropped the
- *       dirty pages, so a second fsync could succeed without writing them.
- *   <li>A failed write or file creation is retryable if the disk is out of free space, whatever the
- *       error says. An error that itself reports a shortage stays retryable, because free space
- *       does not reflect quotas or inodes.
- * </ul>
- *
- * <p>As thread-safe as the underlying disk.
- */
+/// Decides whether a disk error is [retryable][StorageException#isRetryable] from the operation
+/// that failed (durability.md rule D-e). Both storages access their disk through this class.
+///
+/// - A failed fsync is final, even if it reports a full disk. The kernel may have dropped the dirty
+///   pages, so a second fsync could succeed without writing them.
+/// - A failed write or file creation is retryable if the disk is out of free space, whatever the
+///   error says. An error that itself reports a shortage stays retryable, because free space does
+///   not reflect quotas or inodes.
+///
+/// As thread-safe as the underlying disk.
 public final class ErrorClassifyingDisk extends ForwardingDisk {
-  /**
-   * The disk counts as full when less than this margin is free. File systems need space for
-   * metadata, and reject writes before free space reaches zero.
-   */
+  /// The disk counts as full when less than this margin is free. File systems need space for
+  /// metadata, and reject writes before free space reaches zero.
   private static final long MIN_FREE_BYTES = 1 << 20;
 
-  /** Wraps {@code disk}. */
+  /// Wraps `disk`.
   public ErrorClassifyingDisk(Disk disk) {
     super(disk);
   }

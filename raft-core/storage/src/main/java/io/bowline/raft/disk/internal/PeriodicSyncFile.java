@@ -7,24 +7,22 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A snapshot or backup that is fsynced while it is written. With only a final fsync, gigabytes of
- * dirty pages would queue in front of the log's fsyncs on the same disk, and cause an election. The
- * writer must still call {@link #force()} at the end.
- *
- * <p>After a failed fsync, every write and fsync fails, even if the caller ignored the error. The
- * kernel may have dropped the data, so another fsync could succeed without writing it
- * (durability.md rule D-e).
- *
- * <p>Writes and fsyncs must not run concurrently.
- */
+/// A snapshot or backup that is fsynced while it is written. With only a final fsync, gigabytes of
+/// dirty pages would queue in front of the log's fsyncs on the same disk, and cause an election.
+/// The writer must still call [#force()] at the end.
+///
+/// After a failed fsync, every write and fsync fails, even if the caller ignored the error. The
+/// kernel may have dropped the data, so another fsync could succeed without writing it
+/// (durability.md rule D-e).
+///
+/// Writes and fsyncs must not run concurrently.
 public final class PeriodicSyncFile extends ForwardingDiskFile {
   private static final long SYNC_INTERVAL_BYTES = 32 << 20;
 
   private long unsyncedBytes;
   private @Nullable Exception syncFailure;
 
-  /** Wraps {@code file}, and closes it when this file is closed. */
+  /// Wraps `file`, and closes it when this file is closed.
   public PeriodicSyncFile(DiskFile file) {
     super(file);
   }

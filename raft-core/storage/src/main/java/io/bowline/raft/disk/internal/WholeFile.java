@@ -8,11 +8,11 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/** Helpers for small files that are read and replaced in one piece. */
+/// Helpers for small files that are read and replaced in one piece.
 public final class WholeFile {
   private WholeFile() {}
 
-  /** Reads an entire file; fails if it is larger than {@code maxBytes}. */
+  /// Reads an entire file; fails if it is larger than `maxBytes`.
   public static byte[] read(Disk disk, Path file, int maxBytes) throws IOException {
     try (DiskFile open = disk.open(file)) {
       long size = open.size();
@@ -26,7 +26,7 @@ public final class WholeFile {
     }
   }
 
-  /** Writes and fsyncs a file, replacing any existing one. Does not fsync the directory. */
+  /// Writes and fsyncs a file, replacing any existing one. Does not fsync the directory.
   public static void write(Disk disk, Path file, byte[] bytes) throws IOException {
     deleteIfThere(disk, file);
     try (DiskFile open = disk.create(file)) {
@@ -35,13 +35,13 @@ public final class WholeFile {
     }
   }
 
-  /** Renames a file that is already fsynced, then fsyncs the directory (durability.md rule F7). */
+  /// Renames a file that is already fsynced, then fsyncs the directory (durability.md rule F7).
   public static void publish(Disk disk, Path from, Path to) throws IOException {
     disk.rename(from, to);
     syncParent(disk, to);
   }
 
-  /** Fsyncs the directory that contains the file. */
+  /// Fsyncs the directory that contains the file.
   public static void syncParent(Disk disk, Path file) throws IOException {
     Path parent = file.getParent();
     if (parent != null) {
@@ -49,7 +49,7 @@ public final class WholeFile {
     }
   }
 
-  /** Deletes the file if it exists. */
+  /// Deletes the file if it exists.
   public static void deleteIfThere(Disk disk, Path file) throws IOException {
     if (disk.exists(file)) {
       disk.delete(file);

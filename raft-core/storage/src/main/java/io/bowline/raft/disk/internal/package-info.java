@@ -1,4 +1,4 @@
-/** The building blocks of the stored formats: checksums, atomic replacement and reserved space. */
+/// The building blocks of the stored formats: checksums, atomic replacement and reserved space.
 @NullMarked
 package io.bowline.raft.disk.internal;
 

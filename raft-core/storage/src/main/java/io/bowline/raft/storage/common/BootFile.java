@@ -15,14 +15,12 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The {@link BootArchive} of both directory layouts, stored in {@code DIR/boots} and replaced
- * atomically. A missing or corrupt one never prevents a start, because it only means that fewer
- * boot IDs are known.
- *
- * <p>An <i>owner</i> ties the file to one history of starts. It is the ID of a host directory, or
- * the high half of the incarnation in a group's own directory. Callers hold the directory's lock.
- */
+/// The [BootArchive] of both directory layouts, stored in `DIR/boots` and replaced atomically. A
+/// missing or corrupt one never prevents a start, because it only means that fewer boot IDs are
+/// known.
+///
+/// An *owner* ties the file to one history of starts. It is the ID of a host directory, or the high
+/// half of the incarnation in a group's own directory. Callers hold the directory's lock.
 public final class BootFile implements BootArchive {
   public static final String NAME = "boots";
   static final String TEMP_NAME = "boots.tmp";
@@ -32,7 +30,7 @@ public final class BootFile implements BootArchive {
   private final DiskReserve reserve;
   private final BootId current;
 
-  /** Held during a write, and taken before this object's lock. Guards {@link #closed}. */
+  /// Held during a write, and taken before this object's lock. Guards [#closed].
   private final Object writeLock = new Object();
 
   private boolean closed;
@@ -41,10 +39,10 @@ public final class BootFile implements BootArchive {
   private final BootRecords records;
   private long changes;
 
-  /** The links whose last change is not durable, with the number of that change. */
+  /// The links whose last change is not durable, with the number of that change.
   private final Map<Link, Long> unsaved = new LinkedHashMap<>();
 
-  /** Takes ownership of the records, for the start with the boot ID {@code current}. */
+  /// Takes ownership of the records, for the start with the boot ID `current`.
   public BootFile(
       Disk disk, Path directory, DiskReserve reserve, BootRecords records, BootId current) {
     this.disk = disk;
@@ -54,10 +52,8 @@ public final class BootFile implements BootArchive {
     this.current = current;
   }
 
-  /**
-   * Reads the records, and updates the file if the start {@code next} will push a boot ID out of
-   * the history. Must complete before the identity with that start is written.
-   */
+  /// Reads the records, and updates the file if the start `next` will push a boot ID out of the
+  /// history. Must complete before the identity with that start is written.
   public static BootRecords prepareStart(
       Disk disk, Path directory, long owner, Starts history, BootId next) throws IOException {
     BootRecords records = read(disk, directory, owner, history);
@@ -68,7 +64,7 @@ public final class BootFile implements BootArchive {
     return records;
   }
 
-  /** Records an operator's statement that the directory is not a restored copy. */
+  /// Records an operator's statement that the directory is not a restored copy.
   public static void confirm(Disk disk, Path directory, long owner, Starts history)
       throws IOException {
     BootRecords records = read(disk, directory, owner, history);
@@ -138,7 +134,7 @@ public final class BootFile implements BootArchive {
     }
   }
 
-  /** Rejects all later writes, because the directory's lock is about to be released. */
+  /// Rejects all later writes, because the directory's lock is about to be released.
   public void close() {
     synchronized (writeLock) {
       closed = true;

@@ -14,16 +14,15 @@ import java.util.Map;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The contents of a {@link BootFile}, and their encoding (docs/design/formats.md).
- *
- * <p>A boot ID in these records is a fact that stays true. The absence of one proves something only
- * for starts that kept the records up to date, which an older release does not do. Each start that
- * pushes a boot ID out of the identity's history therefore checks that it directly follows the last
- * start that did so. If not, it copies the whole history, and trusts no absence before that copy.
- *
- * <p>Not thread-safe.
- */
+/// The contents of a [BootFile], and their encoding (docs/design/formats.md).
+///
+/// A boot ID in these records is a fact that stays true. The absence of one proves something only
+/// for starts that kept the records up to date, which an older release does not do. Each start that
+/// pushes a boot ID out of the identity's history therefore checks that it directly follows the
+/// last start that did so. If not, it copies the whole history, and trusts no absence before that
+/// copy.
+///
+/// Not thread-safe.
 public final class BootRecords {
   private static final int MAX_LINKS = 4096;
   private static final int MAX_BOOTS_PER_LINK = 8;
@@ -42,36 +41,34 @@ public final class BootRecords {
 
   private static final BootId NO_START = new BootId(0, 0);
 
-  /**
-   * The high halves of a local and a remote incarnation. The replicas of a host directory share
-   * that half, and a host stores one boot ID for all of them.
-   */
+  /// The high halves of a local and a remote incarnation. The replicas of a host directory share
+  /// that half, and a host stores one boot ID for all of them.
   record Link(long self, long peer) {}
 
   private final long owner;
 
-  /** The boot IDs that each peer may remember, oldest first. Ordered by the time of update. */
+  /// The boot IDs that each peer may remember, oldest first. Ordered by the time of update.
   private final Map<Link, List<BootId>> links = new LinkedHashMap<>();
 
-  /** The identity's history when these records last lost track of the starts, or null. */
+  /// The identity's history when these records last lost track of the starts, or null.
   private @Nullable Starts inherited;
 
-  /** From this counter on, the records hold every boot ID that a peer may have stored. */
+  /// From this counter on, the records hold every boot ID that a peer may have stored.
   private long completeFrom = Long.MAX_VALUE;
 
-  /** An operator has confirmed that the starts below this counter are this directory's. */
+  /// An operator has confirmed that the starts below this counter are this directory's.
   private long confirmedBelow;
 
   // The last call of onStart. A crash may have kept the later boot ID from reaching the identity.
   private BootId previousStart = NO_START;
   private BootId lastStart = NO_START;
 
-  /** Creates the records of a new directory. */
+  /// Creates the records of a new directory.
   public BootRecords(long owner) {
     this.owner = owner;
   }
 
-  /** Accounts for a start that pushes the oldest boot ID out of the history {@code before}. */
+  /// Accounts for a start that pushes the oldest boot ID out of the history `before`.
   void onStart(Starts before, BootId next) {
     if (!before.current().equals(lastStart) && !before.current().equals(previousStart)) {
       inherited = before;
@@ -81,7 +78,7 @@ public final class BootRecords {
     lastStart = next;
   }
 
-  /** Drops what the history contradicts, as after a restore that left this file in place. */
+  /// Drops what the history contradicts, as after a restore that left this file in place.
   void retainConsistentWith(Starts history) {
     for (List<BootId> boots : links.values()) {
       boots.removeIf(boot -> !history.holds(boot) && !history.hasForgotten(boot));
@@ -111,7 +108,7 @@ public final class BootRecords {
     return boot.counter() < confirmedBelow ? Verdict.OWN : Verdict.UNKNOWN;
   }
 
-  /** Adds the current boot ID to a link, and returns false if the link had it already. */
+  /// Adds the current boot ID to a link, and returns false if the link had it already.
   boolean add(Link link, @Nullable BootId remembered, BootId current) {
     List<BootId> boots = links.getOrDefault(link, new ArrayList<>());
     if (boots.contains(current)) {
@@ -163,7 +160,7 @@ public final class BootRecords {
     out.putLong(boot.counter()).putLong(boot.nonce());
   }
 
-  /** Returns empty records if the bytes are corrupt, of another format or of another owner. */
+  /// Returns empty records if the bytes are corrupt, of another format or of another owner.
   static BootRecords decode(byte[] bytes, long owner) {
     ByteBuffer in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     int end = bytes.length - Integer.BYTES;

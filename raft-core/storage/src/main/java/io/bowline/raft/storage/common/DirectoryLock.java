@@ -13,15 +13,13 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/**
- * Locks a data directory against other processes. It uses two lock files, so that the directory
- * stays locked if someone deletes one of them.
- */
+/// Locks a data directory against other processes. It uses two lock files, so that the directory
+/// stays locked if someone deletes one of them.
 public final class DirectoryLock implements Closeable {
-  /** The first lock file. */
+  /// The first lock file.
   public static final String LOCK = "LOCK";
 
-  /** The second lock file. */
+  /// The second lock file.
   public static final String OWNER = "owner";
 
   private final Closeable first;
@@ -32,7 +30,7 @@ public final class DirectoryLock implements Closeable {
     this.second = second;
   }
 
-  /** Takes both locks or neither. Closing the result releases them. */
+  /// Takes both locks or neither. Closing the result releases them.
   public static DirectoryLock acquire(Disk disk, Path directory, String holder) throws IOException {
     Closeable first = disk.lock(directory.resolve(LOCK), holder);
     try {
@@ -50,16 +48,14 @@ public final class DirectoryLock implements Closeable {
     }
   }
 
-  /** Throws if the directory is in use, that is, if any process holds one of its two lock files. */
+  /// Throws if the directory is in use, that is, if any process holds one of its two lock files.
   public static void requireNotHeld(Path directory) throws StorageException {
     requireFree(directory.resolve(LOCK));
     requireFree(directory.resolve(OWNER));
   }
 
-  /**
-   * Throws if a running node holds the lock file. The test takes a shared lock, because that needs
-   * no write permission.
-   */
+  /// Throws if a running node holds the lock file. The test takes a shared lock, because that needs
+  /// no write permission.
   private static void requireFree(Path lock) throws StorageException {
     try {
       if (FileDisk.isHeldHere(lock)) {

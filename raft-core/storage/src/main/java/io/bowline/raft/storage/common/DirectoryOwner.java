@@ -13,11 +13,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/**
- * Gives the files of root's offline commands to the service's user, who could not read them
- * otherwise. It changes only root's files, and follows no link in a directory. It never fails a
- * command, because some mounts, such as NFS with root_squash, do not let root set an owner.
- */
+/// Gives the files of root's offline commands to the service's user, who could not read them
+/// otherwise. It changes only root's files, and follows no link in a directory. It never fails a
+/// command, because some mounts, such as NFS with root_squash, do not let root set an owner.
 public final class DirectoryOwner {
   private static final int ROOT = 0;
 
@@ -31,12 +29,12 @@ public final class DirectoryOwner {
     this.group = group;
   }
 
-  /** Notes the owner of a data directory. Closing the result gives its content to that owner. */
+  /// Notes the owner of a data directory. Closing the result gives its content to that owner.
   public static Closeable keep(Disk disk, Path directory) {
     return keep(disk, directory, List.of(directory.resolve(".")));
   }
 
-  /** Like {@link #keep(Disk, Path)}, for the given trees, which need not exist yet. */
+  /// Like [#keep(Disk, Path)], for the given trees, which need not exist yet.
   public static Closeable keep(Disk disk, Path directory, List<Path> trees) {
     if (disk instanceof FileDisk && "root".equals(System.getProperty("user.name"))) {
       // The identity file decides, because a service that runs as root may use any directory. A
@@ -78,7 +76,7 @@ public final class DirectoryOwner {
     }
   }
 
-  /** Returns an empty map if the file is missing, or its file system has no Unix owners. */
+  /// Returns an empty map if the file is missing, or its file system has no Unix owners.
   private static Map<String, Object> attributes(Path path) {
     try {
       return Files.readAttributes(path, "unix:uid,gid,nlink", NOFOLLOW_LINKS);

@@ -8,11 +8,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Defines "empty directory" for every operation that creates storage. A directory is empty if it
- * holds no replica data: no identity, term and vote, peers, log or snapshot. Anything else, such as
- * {@code lost+found}, a lock file or the application's own files, does not count.
- */
+/// Defines "empty directory" for every operation that creates storage. A directory is empty if it
+/// holds no replica data: no identity, term and vote, peers, log or snapshot. Anything else, such
+/// as `lost+found`, a lock file or the application's own files, does not count.
 public final class EmptyDirectoryCheck {
   private static final String LOG = "log";
   private static final List<String> DATA_FILES =
@@ -32,7 +30,7 @@ public final class EmptyDirectoryCheck {
 
   private EmptyDirectoryCheck() {}
 
-  /** Returns the names of the directory's children that hold replica data. Writes nothing. */
+  /// Returns the names of the directory's children that hold replica data. Writes nothing.
   public static List<String> findData(Disk disk, Path directory) throws IOException {
     List<String> found = new ArrayList<>();
     for (String name : DATA_FILES) {
@@ -51,10 +49,8 @@ public final class EmptyDirectoryCheck {
     return found;
   }
 
-  /**
-   * Like {@link #findData}, but also lists files that come from neither Bowline nor the file
-   * system. Offline commands refuse those too, because they suggest a mistyped path.
-   */
+  /// Like [#findData], but also lists files that come from neither Bowline nor the file system.
+  /// Offline commands refuse those too, because they suggest a mistyped path.
   public static List<String> findDataOrUnrelatedFiles(Disk disk, Path directory)
       throws IOException {
     List<String> found = new ArrayList<>();

@@ -13,18 +13,18 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.function.Predicate;
 
-/** Copies, measures and deletes a file, or a directory with everything in it. */
+/// Copies, measures and deletes a file, or a directory with everything in it.
 public final class FileTrees {
   private static final int COPY_BYTES = 1 << 20;
 
   private FileTrees() {}
 
-  /** A {@link Disk} cannot tell a file from an empty directory. */
+  /// A [Disk] cannot tell a file from an empty directory.
   private static boolean isDirectory(Path path) throws IOException {
     return is(BasicFileAttributes::isDirectory, path, LinkOption.NOFOLLOW_LINKS);
   }
 
-  /** Follows symbolic links, because operators may give such paths. */
+  /// Follows symbolic links, because operators may give such paths.
   public static boolean leadsToDirectory(Path path) throws IOException {
     return is(BasicFileAttributes::isDirectory, path);
   }
@@ -33,12 +33,12 @@ public final class FileTrees {
     return is(BasicFileAttributes::isRegularFile, path);
   }
 
-  /** Returns the target of a symbolic link, or else the path itself. */
+  /// Returns the target of a symbolic link, or else the path itself.
   public static Path followLink(Path path) throws IOException {
     return Files.isSymbolicLink(path) ? path.toRealPath() : path;
   }
 
-  /** Unlike the tests of {@link Files}, throws if the path cannot be examined. */
+  /// Unlike the tests of [Files], throws if the path cannot be examined.
   private static boolean is(Predicate<BasicFileAttributes> kind, Path path, LinkOption... options)
       throws IOException {
     try {
@@ -50,7 +50,7 @@ public final class FileTrees {
     }
   }
 
-  /** Makes a durable copy, if {@code from} exists. */
+  /// Makes a durable copy, if `from` exists.
   public static void copy(Disk disk, Path from, Path to) throws IOException {
     if (isDirectory(from)) {
       disk.createDirectories(to);
@@ -66,7 +66,7 @@ public final class FileTrees {
     }
   }
 
-  /** Fsyncs local files that another program has written. */
+  /// Fsyncs local files that another program has written.
   public static void sync(Path path) throws IOException {
     Disk disk = FileDisk.forReading();
     if (isDirectory(path)) {
@@ -81,7 +81,7 @@ public final class FileTrees {
     }
   }
 
-  /** Returns the total size of the files, or 0 if the path does not exist. */
+  /// Returns the total size of the files, or 0 if the path does not exist.
   public static long bytes(Disk disk, Path path) throws IOException {
     long bytes = leadsToFile(path) ? Files.size(path) : 0;
     for (String name : disk.list(path)) {
@@ -90,7 +90,7 @@ public final class FileTrees {
     return bytes;
   }
 
-  /** Deletes the path, if it exists. The deletion is not durable. */
+  /// Deletes the path, if it exists. The deletion is not durable.
   public static void delete(Disk disk, Path path) throws IOException {
     for (String name : disk.list(path)) {
       delete(disk, path.resolve(name));
@@ -98,7 +98,7 @@ public final class FileTrees {
     WholeFile.deleteIfThere(disk, path);
   }
 
-  /** Copies one file, and fsyncs the copy. */
+  /// Copies one file, and fsyncs the copy.
   public static void copy(DiskFile source, DiskFile copy) throws IOException {
     long size = source.size();
     ByteBuffer piece = ByteBuffer.allocate((int) Math.min(size, COPY_BYTES));

@@ -10,17 +10,13 @@ import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.Identity;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Refuses a stored group that needs a newer library or application, before its data is changed.
- *
- * @param storageName names the storage in error messages
- * @param applicationLevel the highest level that the application supports
- */
+/// Refuses a stored group that needs a newer library or application, before its data is changed.
+///
+/// @param storageName names the storage in error messages
+/// @param applicationLevel the highest level that the application supports
 public record LevelCheck(String storageName, int applicationLevel) {
-  /**
-   * Throws if the group's initial settings or its newest snapshot, where they exist, require a
-   * newer library or application.
-   */
+  /// Throws if the group's initial settings or its newest snapshot, where they exist, require a
+  /// newer library or application.
   public void requireSupported(Identity identity, @Nullable SnapshotMeta snapshot)
       throws StorageException {
     Membership initial = identity.founding().record();
@@ -30,11 +26,9 @@ public record LevelCheck(String storageName, int applicationLevel) {
     requireSupported(snapshot == null ? null : snapshot.membership());
   }
 
-  /**
-   * Throws if the committed membership entry requires a newer library or application version
-   * (level) than this node has. Uncommitted entries must not prevent startup, because a later
-   * leader may overwrite them.
-   */
+  /// Throws if the committed membership entry requires a newer library or application version
+  /// (level) than this node has. Uncommitted entries must not prevent startup, because a later
+  /// leader may overwrite them.
   public void requireSupported(@Nullable MembershipAt committed) throws StorageException {
     if (committed == null) {
       return;

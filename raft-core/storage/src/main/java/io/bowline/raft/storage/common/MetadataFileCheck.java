@@ -13,11 +13,9 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.zip.CRC32C;
 
-/**
- * Verifies a small file that is replaced atomically and ends with the CRC32C of its other bytes.
- *
- * @param rewrite replaces the file with the content that the storage holds in memory
- */
+/// Verifies a small file that is replaced atomically and ends with the CRC32C of its other bytes.
+///
+/// @param rewrite replaces the file with the content that the storage holds in memory
 public record MetadataFileCheck(Disk disk, Path path, Completion.Action rewrite)
     implements StoredFile {
   @Override

@@ -12,12 +12,11 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A disk that remembers its first failed read. The readers of damaged files take such a failure for
- * corruption, and may give up a whole log for it, although a copy of the disk would keep the rest.
- *
- * <p>Not thread-safe.
- */
+/// A disk that remembers its first failed read. The readers of damaged files take such a failure
+/// for corruption, and may give up a whole log for it, although a copy of the disk would keep the
+/// rest.
+///
+/// Not thread-safe.
 public final class ReadErrorRecorder extends ForwardingDisk {
   private interface Read<T> {
     T get() throws IOException;
@@ -29,7 +28,7 @@ public final class ReadErrorRecorder extends ForwardingDisk {
     super(disk);
   }
 
-  /** Throws the first error, with its file and remedy. */
+  /// Throws the first error, with its file and remedy.
   public void requireNoError() throws IOException {
     if (first != null) {
       throw first;
@@ -56,7 +55,7 @@ public final class ReadErrorRecorder extends ForwardingDisk {
     };
   }
 
-  /** The delegate's scan would open the files without this disk. */
+  /// The delegate's scan would open the files without this disk.
   @Override
   public void scan(List<Path> files, ScanVisitor visitor) throws IOException {
     for (Path file : files) {

@@ -22,18 +22,16 @@ import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Sets the files of a corrupt directory aside, and remembers across crashes how far its rebuild has
- * got. It serves both storage layouts.
- *
- * <p>Rebuild number N keeps the old files in {@code set-aside/N/}, in their original layout, so
- * that the offline tools can read them. They stay inside the data directory, which may be a mount
- * point. The file {@code set-aside/N.PHASE} lists the lost replicas, and is renamed once the work
- * of a {@link Phase} is durable. The work of every phase can be repeated.
- *
- * <p>Only the newest rebuild is active. If it interrupted an earlier one, it lists the replicas
- * that the earlier one had not replaced yet. Not thread-safe; calls block on the disk.
- */
+/// Sets the files of a corrupt directory aside, and remembers across crashes how far its rebuild
+/// has got. It serves both storage layouts.
+///
+/// Rebuild number N keeps the old files in `set-aside/N/`, in their original layout, so that the
+/// offline tools can read them. They stay inside the data directory, which may be a mount point.
+/// The file `set-aside/N.PHASE` lists the lost replicas, and is renamed once the work of a [Phase]
+/// is durable. The work of every phase can be repeated.
+///
+/// Only the newest rebuild is active. If it interrupted an earlier one, it lists the replicas that
+/// the earlier one had not replaced yet. Not thread-safe; calls block on the disk.
 public final class RebuildJournal {
   private static final Pattern JOURNAL_NAME =
       Pattern.compile("([1-9][0-9]{0,8})\\.(moving|creating|replacing|done)");
@@ -42,15 +40,15 @@ public final class RebuildJournal {
   private static final int CHECKSUM_LENGTH = 8;
   private static final int MAX_BYTES = 32 << 20;
 
-  /** The steps of a rebuild, in order. */
+  /// The steps of a rebuild, in order.
   public enum Phase {
-    /** The leaders have agreed, and the old files are being moved. */
+    /// The leaders have agreed, and the old files are being moved.
     MOVING,
-    /** Empty replicas are being created. None of them has started. */
+    /// Empty replicas are being created. None of them has started.
     CREATING,
-    /** The new replicas run and wait to become members. */
+    /// The new replicas run and wait to become members.
     REPLACING,
-    /** No group needs the old files. Also the phase of a directory that was never rebuilt. */
+    /// No group needs the old files. Also the phase of a directory that was never rebuilt.
     DONE
   }
 
@@ -59,7 +57,7 @@ public final class RebuildJournal {
   private final Path root;
   private final NavigableMap<Integer, Phase> rebuilds = new TreeMap<>();
 
-  /** Reads the journal of a data directory, which need not exist. */
+  /// Reads the journal of a data directory, which need not exist.
   public RebuildJournal(Disk disk, Path directory) throws IOException {
     this.disk = disk;
     this.directory = directory;
@@ -86,7 +84,7 @@ public final class RebuildJournal {
     return rebuilds.isEmpty() ? Phase.DONE : rebuilds.lastEntry().getValue();
   }
 
-  /** Counts the rebuilds of this directory, except those known to have ended before the time. */
+  /// Counts the rebuilds of this directory, except those known to have ended before the time.
   public int countSince(long epochMillis) throws IOException {
     int count = 0;
     for (int number : rebuilds.keySet()) {
@@ -95,7 +93,7 @@ public final class RebuildJournal {
     return count;
   }
 
-  /** Returns the time in a finished journal. Older releases write none. */
+  /// Returns the time in a finished journal. Older releases write none.
   private OptionalLong endTime(int number) throws IOException {
     if (rebuilds.get(number) != Phase.DONE) {
       return OptionalLong.empty();
@@ -104,7 +102,7 @@ public final class RebuildJournal {
     return time.matches() ? OptionalLong.of(Long.parseLong(time.group(1))) : OptionalLong.empty();
   }
 
-  /** Returns a journal's text without its checksum, or null if the checksum is wrong. */
+  /// Returns a journal's text without its checksum, or null if the checksum is wrong.
   private @Nullable String read(Path file) throws IOException {
     String text = new String(WholeFile.read(disk, file, MAX_BYTES), StandardCharsets.US_ASCII);
     String body = text.substring(0, Math.max(0, text.length() - CHECKSUM_LENGTH));
@@ -117,7 +115,7 @@ public final class RebuildJournal {
     WholeFile.publish(disk, temp, file);
   }
 
-  /** Returns the replicas of the unfinished rebuild, or an empty list if there is none. */
+  /// Returns the replicas of the unfinished rebuild, or an empty list if there is none.
   public List<LostReplica> replicas() throws IOException {
     if (phase() == Phase.DONE) {
       return List.of();
@@ -144,10 +142,8 @@ public final class RebuildJournal {
         Incarnation.parse(line.substring(space + 1)));
   }
 
-  /**
-   * Durably exempts the old files of the next rebuild from deletion, and returns the directory to
-   * which they move when it ends.
-   */
+  /// Durably exempts the old files of the next rebuild from deletion, and returns the directory to
+  /// which they move when it ends.
   public Path keepNextOldFiles() throws IOException {
     Path kept = keptFiles(nextNumber());
     disk.createDirectories(kept);
@@ -162,7 +158,7 @@ public final class RebuildJournal {
     return number;
   }
 
-  /** Durably records the decision to rebuild. The caller must hold the directory's lock. */
+  /// Durably records the decision to rebuild. The caller must hold the directory's lock.
   public void begin(List<LostReplica> replicas) throws IOException {
     int number = nextNumber();
     String body =
@@ -180,10 +176,8 @@ public final class RebuildJournal {
     return HexFormat.of().toHexDigits((int) crc.getValue());
   }
 
-  /**
-   * Moves the library's files aside, unless that is done already. The application's files stay. The
-   * caller must hold the directory's lock.
-   */
+  /// Moves the library's files aside, unless that is done already. The application's files stay.
+  /// The caller must hold the directory's lock.
   public void moveFiles() throws IOException {
     if (phase() != Phase.MOVING) {
       return;
@@ -233,27 +227,25 @@ public final class RebuildJournal {
     disk.syncDirectory(from);
   }
 
-  /** A host directory keeps each replica's snapshots in a directory named by its incarnation. */
+  /// A host directory keeps each replica's snapshots in a directory named by its incarnation.
   private static boolean isReplicaDirectory(String name) {
     return name.matches("[0-9a-f]{32}");
   }
 
-  /** Records that every new replica exists durably. */
+  /// Records that every new replica exists durably.
   public void markCreated() throws IOException {
     advance(rebuilds.lastKey(), Phase.REPLACING);
   }
 
-  /** Records that every lost replica has been replaced. */
+  /// Records that every lost replica has been replaced.
   public void markReplaced() throws IOException {
     for (int number : List.copyOf(rebuilds.keySet())) {
       advance(number, Phase.DONE);
     }
   }
 
-  /**
-   * Deletes the old files of finished rebuilds, except those to be kept. The journals stay, so that
-   * they are counted.
-   */
+  /// Deletes the old files of finished rebuilds, except those to be kept. The journals stay, so
+  /// that they are counted.
   public void deleteReplacedFiles() throws IOException {
     for (Map.Entry<Integer, Phase> rebuild : rebuilds.entrySet()) {
       if (rebuild.getValue() == Phase.DONE && disk.exists(oldFiles(rebuild.getKey()))) {
@@ -265,7 +257,7 @@ public final class RebuildJournal {
     }
   }
 
-  /** Writes the time into each finished journal that has none, in place of its list of replicas. */
+  /// Writes the time into each finished journal that has none, in place of its list of replicas.
   public void recordEndTimes(long epochMillis) throws IOException {
     for (Map.Entry<Integer, Phase> rebuild : rebuilds.entrySet()) {
       if (rebuild.getValue() == Phase.DONE && endTime(rebuild.getKey()).isEmpty()) {

@@ -7,14 +7,12 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
-/** Tells corruption from other faults in a small file that ends with a CRC32C of its content. */
+/// Tells corruption from other faults in a small file that ends with a CRC32C of its content.
 public final class TrailingChecksum {
   private TrailingChecksum() {}
 
-  /**
-   * Returns the decoding failure, marked as {@linkplain StorageException#isCorrupt corruption} if
-   * the checksum is wrong. The decoder may have stopped earlier, for example at the magic number.
-   */
+  /// Returns the decoding failure, marked as [corruption][StorageException#isCorrupt] if the
+  /// checksum is wrong. The decoder may have stopped earlier, for example at the magic number.
   public static StorageException classify(StorageException failure, byte[] file) {
     ByteBuffer in = ByteBuffer.wrap(file).order(ByteOrder.LITTLE_ENDIAN);
     int end = file.length - Integer.BYTES;

@@ -21,11 +21,9 @@ import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Updates two files of an open data directory: the identity file, which describes this replica, and
- * the peers file, which records the latest known start of each peer. Each change replaces the file
- * atomically (durability.md rule F7) and is durable on return. Thread-safe.
- */
+/// Updates two files of an open data directory: the identity file, which describes this replica,
+/// and the peers file, which records the latest known start of each peer. Each change replaces the
+/// file atomically (durability.md rule F7) and is durable on return. Thread-safe.
 final class DirectoryMetadata {
   private final Disk disk;
   private final Path directory;
@@ -61,18 +59,14 @@ final class DirectoryMetadata {
     return identity;
   }
 
-  /**
-   * Durably records this replica's progress in forming or joining its group (identity.md rules 2 to
-   * 4).
-   */
+  /// Durably records this replica's progress in forming or joining its group (identity.md rules 2
+  /// to 4).
   synchronized void saveBootstrapState(Founding next) throws StorageException {
     replace(identity.movedTo(next));
   }
 
-  /**
-   * Durably marks this replica as unusable: log writes stop, and the directory cannot be opened
-   * again as the same replica (identity.md rule 12).
-   */
+  /// Durably marks this replica as unusable: log writes stop, and the directory cannot be opened
+  /// again as the same replica (identity.md rule 12).
   synchronized void fence(String why) throws StorageException {
     replace(identity.fencedBecause(why));
     failureLatch.record(new StorageException(directory + " is fenced: " + identity.fence()));
@@ -116,7 +110,7 @@ final class DirectoryMetadata {
     }
   }
 
-  /** Lists both files for the scrubber. */
+  /// Lists both files for the scrubber.
   List<StoredFile> storedFiles() {
     return List.of(
         new MetadataFileCheck(disk, directory.resolve(IdentityFile.NAME), this::rewriteIdentity),
@@ -131,13 +125,13 @@ final class DirectoryMetadata {
     write(PeersFile.TEMP_NAME, PeersFile.NAME, PeersFile.encode(identity.incarnation(), peers));
   }
 
-  /** Rejects all later writes. */
+  /// Rejects all later writes.
   synchronized void close() {
     closed = true;
     boots.close();
   }
 
-  /** Implements {@link io.bowline.raft.storage.RaftStorage#usableBytes}. */
+  /// Implements [io.bowline.raft.storage.RaftStorage#usableBytes].
   long usableBytes() {
     try {
       return disk.usableBytes(directory);

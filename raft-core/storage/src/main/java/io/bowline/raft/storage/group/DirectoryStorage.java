@@ -29,10 +29,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The {@link RaftStorage} of an open single-group directory. Owns its lock, metadata, term and
- * vote, log and snapshots.
- */
+/// The [RaftStorage] of an open single-group directory. Owns its lock, metadata, term and vote, log
+/// and snapshots.
 final class DirectoryStorage implements RaftStorage {
   private final DirectoryLock lock;
   private final DirectoryMetadata metadata;
@@ -129,7 +127,7 @@ final class DirectoryStorage implements RaftStorage {
     return log.durableBlock() > termVoteFile.hints().durableBlock();
   }
 
-  /** Saves the unchanged term and vote with new hints. A shortage only postpones the save. */
+  /// Saves the unchanged term and vote with new hints. A shortage only postpones the save.
   @Override
   public void saveLogEnd(Completion done) {
     if (failureLatch.rejectIfSet(done)) {

@@ -15,17 +15,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The data outside the log that shows what the log must contain. The snapshots determine where it
- * may start. The stored term and vote record ({@code slot}) limits its terms and says how far it
- * was durable. Startup and offline inspection both verify the log against this data.
- */
+/// The data outside the log that shows what the log must contain. The snapshots determine where it
+/// may start. The stored term and vote record (`slot`) limits its terms and says how far it was
+/// durable. Startup and offline inspection both verify the log against this data.
 public record ExpectedLogBounds(TermVoteSlot slot, SnapshotFiles snapshots) {
-  /**
-   * Reads and verifies the log without changing it.
-   *
-   * @throws StorageException if the log is corrupt or incomplete
-   */
+  /// Reads and verifies the log without changing it.
+  ///
+  /// @throws StorageException if the log is corrupt or incomplete
   public void read(LogDirectory log, Identity owner, Path directory) throws IOException {
     LogRecoveryHints hints = slot.hints();
     requireNoRepair(hints, directory);
@@ -39,10 +35,8 @@ public record ExpectedLogBounds(TermVoteSlot slot, SnapshotFiles snapshots) {
         snapshots.namedIndex());
   }
 
-  /**
-   * Throws if the stored hints say that a repair of the log is in progress. This release cannot
-   * repair logs, so a newer release must have written them (durability.md rule P1).
-   */
+  /// Throws if the stored hints say that a repair of the log is in progress. This release cannot
+  /// repair logs, so a newer release must have written them (durability.md rule P1).
   public static void requireNoRepair(LogRecoveryHints hints, Path directory)
       throws StorageException {
     if (hints.intactUpTo() != 0 || !hints.votePosition().equals(EntryId.ZERO)) {
@@ -55,7 +49,7 @@ public record ExpectedLogBounds(TermVoteSlot slot, SnapshotFiles snapshots) {
     }
   }
 
-  /** Returns the membership in effect at {@code index}, which must not precede the snapshot. */
+  /// Returns the membership in effect at `index`, which must not precede the snapshot.
   public static Membership membershipAt(
       long index, Membership initial, @Nullable SnapshotMeta snapshot, LogShape log) {
     Membership found = snapshot == null ? initial : snapshot.membership().membership();
@@ -68,7 +62,7 @@ public record ExpectedLogBounds(TermVoteSlot slot, SnapshotFiles snapshots) {
     return found;
   }
 
-  /** Returns whether the membership has no voter other than this replica. */
+  /// Returns whether the membership has no voter other than this replica.
   public static boolean isOnlyVoter(Identity owner, Membership membership) {
     return membership.members().stream()
         .filter(member -> member.role() != Member.Role.LEARNER)

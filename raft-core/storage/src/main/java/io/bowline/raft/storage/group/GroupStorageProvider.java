@@ -39,11 +39,9 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 
-/**
- * Stores one group in its own directory: lock, identity, term and vote, segmented log and snapshots
- * (durability.md rule F0). Opening runs crash recovery and makes all recovered data durable before
- * the node sends anything (durability.md rule D-h).
- */
+/// Stores one group in its own directory: lock, identity, term and vote, segmented log and
+/// snapshots (durability.md rule F0). Opening runs crash recovery and makes all recovered data
+/// durable before the node sends anything (durability.md rule D-h).
 public final class GroupStorageProvider implements StorageProvider {
 
   public static final String LOG = "log";
@@ -71,7 +69,7 @@ public final class GroupStorageProvider implements StorageProvider {
     this.applicationLevel = applicationLevel;
   }
 
-  /** Opens a directory whose lock is held. */
+  /// Opens a directory whose lock is held.
   private interface Opener {
     RaftStorage open(DirectoryLock lock) throws IOException;
   }
@@ -204,10 +202,8 @@ public final class GroupStorageProvider implements StorageProvider {
     return StorageException.of(directory + " " + what, cause);
   }
 
-  /**
-   * Creates the files of a new replica. The identity file is renamed into place last, so that a
-   * crash leaves either a complete directory or one that can be bootstrapped again.
-   */
+  /// Creates the files of a new replica. The identity file is renamed into place last, so that a
+  /// crash leaves either a complete directory or one that can be bootstrapped again.
   private RaftStorage bootstrap(DirectoryLock lock, Identity identity, RandomGenerator random)
       throws IOException {
     requireVacant();
@@ -243,12 +239,10 @@ public final class GroupStorageProvider implements StorageProvider {
     }
   }
 
-  /**
-   * Deletes the files left by an interrupted bootstrap. This must happen before replacing the
-   * marker file that identifies them as leftovers. On a full disk the marker could be deleted but
-   * not recreated, and the next attempt would then take the leftovers for real data and refuse the
-   * directory.
-   */
+  /// Deletes the files left by an interrupted bootstrap. This must happen before replacing the
+  /// marker file that identifies them as leftovers. On a full disk the marker could be deleted but
+  /// not recreated, and the next attempt would then take the leftovers for real data and refuse the
+  /// directory.
   private void removeIncompleteBootstrap() throws IOException {
     Path log = directory.resolve(LOG);
     for (String name : disk.list(log)) {
@@ -308,11 +302,9 @@ public final class GroupStorageProvider implements StorageProvider {
     return reopen(lock, next, peers, boots, slots, log, snapshots, random);
   }
 
-  /**
-   * Reads the peers file, which is needed to detect peers restored from an old copy. A missing or
-   * corrupt file is tolerated only if this node is the group's sole voter, because then no peer
-   * affects its quorum.
-   */
+  /// Reads the peers file, which is needed to detect peers restored from an old copy. A missing or
+  /// corrupt file is tolerated only if this node is the group's sole voter, because then no peer
+  /// affects its quorum.
   private Map<Incarnation, BootId> peers(Identity owner, SnapshotFiles snapshots)
       throws IOException {
     try {
@@ -347,11 +339,9 @@ public final class GroupStorageProvider implements StorageProvider {
         disk, directory.resolve(SnapshotFiles.DIRECTORY), 2 * options.segmentBytes());
   }
 
-  /**
-   * Throws if the directory holds a term or entries although its identity file says that the group
-   * has not been formed yet. The identity file must then be older than the other files (identity.md
-   * rule 6).
-   */
+  /// Throws if the directory holds a term or entries although its identity file says that the group
+  /// has not been formed yet. The identity file must then be older than the other files
+  /// (identity.md rule 6).
   private void requireNoDataBeforeBootstrap(Identity found, long term, boolean hasEntries)
       throws StorageException {
     if (!found.founding().mayHaveLog() && (term > 0 || hasEntries)) {
@@ -367,10 +357,8 @@ public final class GroupStorageProvider implements StorageProvider {
     }
   }
 
-  /**
-   * Opens a verified directory for use, updating the identity file, the term and vote, and the log,
-   * in that order. Each step can safely be repeated after a crash (durability.md rule D-h).
-   */
+  /// Opens a verified directory for use, updating the identity file, the term and vote, and the
+  /// log, in that order. Each step can safely be repeated after a crash (durability.md rule D-h).
   private RaftStorage reopen(
       DirectoryLock lock,
       Identity identity,

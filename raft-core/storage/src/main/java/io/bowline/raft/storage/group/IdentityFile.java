@@ -29,12 +29,10 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Encodes {@code DIR/identity}, which names the directory's owner (durability.md rule F0). The file
- * is replaced atomically: write a temporary file, fsync, rename, fsync the directory (durability.md
- * rule F7). Bootstrap renames it into place last, so its presence implies that all other files
- * exist.
- */
+/// Encodes `DIR/identity`, which names the directory's owner (durability.md rule F0). The file is
+/// replaced atomically: write a temporary file, fsync, rename, fsync the directory (durability.md
+/// rule F7). Bootstrap renames it into place last, so its presence implies that all other files
+/// exist.
 public final class IdentityFile {
   public static final String NAME = "identity";
   public static final String TEMP_NAME = "identity.tmp";
@@ -44,10 +42,8 @@ public final class IdentityFile {
   static final long MAGIC = IdentityMagic.GROUP;
   private static final int VERSION = 3;
 
-  /**
-   * The oldest file format version that a node opens. Never raise it, because files written by
-   * earlier releases must stay readable.
-   */
+  /// The oldest file format version that a node opens. Never raise it, because files written by
+  /// earlier releases must stay readable.
   private static final int MIN_VERSION = 3;
 
   private static final int NAMES_OFFSET = 64;
@@ -95,10 +91,8 @@ public final class IdentityFile {
     return bytes;
   }
 
-  /**
-   * Reads the file. A failure prevents startup, because a voter must know its identity
-   * (durability.md rule F0).
-   */
+  /// Reads the file. A failure prevents startup, because a voter must know its identity
+  /// (durability.md rule F0).
   public static Identity read(Disk disk, Path file) throws IOException {
     byte[] bytes = WholeFile.read(disk, file, MAX_BYTES);
     try {
@@ -108,7 +102,7 @@ public final class IdentityFile {
     }
   }
 
-  /** Decodes the file's content, reporting any malformed input as a {@link StorageException}. */
+  /// Decodes the file's content, reporting any malformed input as a [StorageException].
   public static Identity decode(Path file, byte[] bytes) throws StorageException {
     ByteBuffer in = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
     if (isVersion1(in)) {
@@ -247,7 +241,7 @@ public final class IdentityFile {
     return cause == null ? new StorageException(text) : new StorageException(text, cause);
   }
 
-  /** Returns whether the little-endian buffer holds an intact identity file of version 1. */
+  /// Returns whether the little-endian buffer holds an intact identity file of version 1.
   public static boolean isVersion1(ByteBuffer in) {
     int end = in.limit() - Integer.BYTES;
     return end >= 48 + 3 * FieldCodec.NAME_BYTES

@@ -7,16 +7,12 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
-/**
- * Distinguishes a small file written by a newer release from one whose version field is corrupt.
- * Every format keeps the version at byte 8 and the checksum at the end.
- */
+/// Distinguishes a small file written by a newer release from one whose version field is corrupt.
+/// Every format keeps the version at byte 8 and the checksum at the end.
 final class NewerFormatDetector {
   private NewerFormatDetector() {}
 
-  /**
-   * Throws if the first {@code size} bytes have a valid checksum and a version above {@code known}.
-   */
+  /// Throws if the first `size` bytes have a valid checksum and a version above `known`.
   static void rejectIfNewer(Path file, ByteBuffer in, int size, int known) throws StorageException {
     if (in.getInt(8) > known
         && size >= 16

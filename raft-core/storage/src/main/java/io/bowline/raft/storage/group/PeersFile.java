@@ -19,12 +19,10 @@ import java.util.function.Predicate;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Encodes {@code DIR/peers}, which holds the boot ID last seen from each peer, least recently
- * updated first (durability.md rule F0, identity.md rule 11). A peer that does not know its own
- * recorded start has been restored from an old copy. The file is replaced atomically (durability.md
- * rule F7).
- */
+/// Encodes `DIR/peers`, which holds the boot ID last seen from each peer, least recently updated
+/// first (durability.md rule F0, identity.md rule 11). A peer that does not know its own recorded
+/// start has been restored from an old copy. The file is replaced atomically (durability.md rule
+/// F7).
 public final class PeersFile {
   public static final String NAME = "peers";
   static final String TEMP_NAME = "peers.tmp";
@@ -35,10 +33,8 @@ public final class PeersFile {
   private static final long MAGIC = 0x3152454550574f42L;
   private static final int VERSION = 1;
 
-  /**
-   * The oldest file format version that a node opens. Never raise it, because files written by
-   * earlier releases must stay readable.
-   */
+  /// The oldest file format version that a node opens. Never raise it, because files written by
+  /// earlier releases must stay readable.
   private static final int MIN_VERSION = 1;
 
   private static final int FIXED_BYTES = 32;
@@ -46,10 +42,8 @@ public final class PeersFile {
 
   private PeersFile() {}
 
-  /**
-   * Stores a peer's latest start at the end of the map, which is ordered by time of update. If the
-   * map is full, evicts and returns the least recently updated peer that is not a group member.
-   */
+  /// Stores a peer's latest start at the end of the map, which is ordered by time of update. If the
+  /// map is full, evicts and returns the least recently updated peer that is not a group member.
   static @Nullable Incarnation put(
       Map<Incarnation, BootId> peers,
       Incarnation of,
@@ -85,7 +79,7 @@ public final class PeersFile {
     return bytes;
   }
 
-  /** Reads the file and checks that it belongs to the given replica. */
+  /// Reads the file and checks that it belongs to the given replica.
   public static Map<Incarnation, BootId> read(Disk disk, Path file, Identity identity)
       throws IOException {
     if (!disk.exists(file)) {

@@ -19,12 +19,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Stores the term and vote. The file has two fixed-size records (slots) that saves alternate
- * between, so a crash during a save cannot destroy the latest saved value. A second file mirrors
- * the first to survive corruption (durability.md rule F5). A save completes after the slot and then
- * its copy have been fsynced. Owned by the log stage, which performs the node's disk writes.
- */
+/// Stores the term and vote. The file has two fixed-size records (slots) that saves alternate
+/// between, so a crash during a save cannot destroy the latest saved value. A second file mirrors
+/// the first to survive corruption (durability.md rule F5). A save completes after the slot and
+/// then its copy have been fsynced. Owned by the log stage, which performs the node's disk writes.
 public final class TermVoteFile implements AutoCloseable {
   public static final String NAME = "ballot";
   public static final String COPY = "ballot.copy";
@@ -44,22 +42,20 @@ public final class TermVoteFile implements AutoCloseable {
     this.newest = newest;
   }
 
-  /** Repeats a write until there is space, which even an overwrite needs under copy-on-write. */
+  /// Repeats a write until there is space, which even an overwrite needs under copy-on-write.
   interface WriteRunner {
     void run(Completion.Action write, Completion done);
   }
 
-  /** The two term and vote records (slots) that saves alternate between, as read from disk. */
+  /// The two term and vote records (slots) that saves alternate between, as read from disk.
   public record Slots(TermVoteSlot even, TermVoteSlot odd) {
     public TermVoteSlot newest() {
       return even.sequence() > odd.sequence() ? even : odd;
     }
   }
 
-  /**
-   * Creates the term and vote file and its mirror. Both records (slots) in each file are written
-   * now, so that an empty one always indicates corruption.
-   */
+  /// Creates the term and vote file and its mirror. Both records (slots) in each file are written
+  /// now, so that an empty one always indicates corruption.
   public static void create(
       Disk disk, Path directory, Identity owner, Ballot ballot, LogRecoveryHints hints)
       throws IOException {
@@ -76,13 +72,11 @@ public final class TermVoteFile implements AutoCloseable {
         .array();
   }
 
-  /**
-   * Reads the two term and vote records (slots) that saves alternate between.
-   *
-   * @throws StorageException if a slot is corrupt in both the main file and its mirror. The slot
-   *     may have held the latest vote, so the node must not start with an older term or vote
-   *     (durability.md rule D-d)
-   */
+  /// Reads the two term and vote records (slots) that saves alternate between.
+  ///
+  /// @throws StorageException if a slot is corrupt in both the main file and its mirror. The slot
+  ///   may have held the latest vote, so the node must not start with an older term or vote
+  ///   (durability.md rule D-d)
   public static Slots readSlots(Disk disk, Path directory, Identity identity) throws IOException {
     Path name = directory.resolve(NAME);
     Path copyName = directory.resolve(COPY);
@@ -101,11 +95,9 @@ public final class TermVoteFile implements AutoCloseable {
     return new Slots(found[0], found[1]);
   }
 
-  /**
-   * Opens and locks the term and vote file and its mirror. They are never replaced, so these locks
-   * exclude a second process even if someone deleted the directory's LOCK file. If one of the two
-   * is missing, it is recreated (durability.md rule F7) after the other has been locked.
-   */
+  /// Opens and locks the term and vote file and its mirror. They are never replaced, so these locks
+  /// exclude a second process even if someone deleted the directory's LOCK file. If one of the two
+  /// is missing, it is recreated (durability.md rule F7) after the other has been locked.
   static TermVoteFile open(Disk disk, Path directory, Slots found) throws IOException {
     Path name = directory.resolve(NAME);
     Path copyName = directory.resolve(COPY);
@@ -127,10 +119,8 @@ public final class TermVoteFile implements AutoCloseable {
     }
   }
 
-  /**
-   * Throws if a process has locked the term and vote files. This detects a running node even if
-   * someone deleted the directory's LOCK file.
-   */
+  /// Throws if a process has locked the term and vote files. This detects a running node even if
+  /// someone deleted the directory's LOCK file.
   public static void requireUnlocked(Disk disk, Path directory) throws IOException {
     for (String name : List.of(NAME, COPY)) {
       if (disk.exists(directory.resolve(name))) {
@@ -199,7 +189,7 @@ public final class TermVoteFile implements AutoCloseable {
     return a.sequence() >= b.sequence() ? a : b;
   }
 
-  /** Returns the incarnation in the first intact slot, or null if no slot is intact. */
+  /// Returns the incarnation in the first intact slot, or null if no slot is intact.
   static @Nullable Incarnation findIncarnation(Disk disk, Path directory) throws IOException {
     for (String name : List.of(NAME, COPY)) {
       Path path = directory.resolve(name);
@@ -238,11 +228,10 @@ public final class TermVoteFile implements AutoCloseable {
     return newest.hints();
   }
 
-  /**
-   * Saves the term and vote over the older of the two stored records. Writes and fsyncs the main
-   * file first, then its mirror. Known corrupt slots are repaired before that, because the save may
-   * overwrite the only intact copy of one. A save that failed for lack of space can be repeated.
-   */
+  /// Saves the term and vote over the older of the two stored records. Writes and fsyncs the main
+  /// file first, then its mirror. Known corrupt slots are repaired before that, because the save
+  /// may overwrite the only intact copy of one. A save that failed for lack of space can be
+  /// repeated.
   void save(Ballot ballot, LogRecoveryHints hints, WriteRunner runner, Completion done) {
     runner.run(
         this::repairCorruptSlots,
@@ -298,13 +287,13 @@ public final class TermVoteFile implements AutoCloseable {
         });
   }
 
-  /** Synchronized so that the scrubber never reads a half-written slot. */
+  /// Synchronized so that the scrubber never reads a half-written slot.
   private synchronized void writeSlot(DiskFile to, ByteBuffer bytes, int slotIndex)
       throws IOException {
     to.write(bytes, (long) slotIndex * TermVoteSlot.BLOCK_BYTES);
   }
 
-  /** Blocking version of {@link #save}. */
+  /// Blocking version of [#save].
   void saveBlocking(Ballot ballot, LogRecoveryHints hints) throws IOException {
     repairCorruptSlots();
     TermVoteSlot next = next(ballot, hints);
@@ -328,15 +317,13 @@ public final class TermVoteFile implements AutoCloseable {
     }
   }
 
-  /** Lists both files for the scrubber. Callable from any thread. */
+  /// Lists both files for the scrubber. Callable from any thread.
   List<StoredFile> storedFiles() {
     return List.copyOf(checks);
   }
 
-  /**
-   * Rewrites the slots that the scrubber found corrupt, and no others. An ordinary save would also
-   * overwrite the intact copy of such a slot, and a crash could then leave neither readable.
-   */
+  /// Rewrites the slots that the scrubber found corrupt, and no others. An ordinary save would also
+  /// overwrite the intact copy of such a slot, and a crash could then leave neither readable.
   void repairCorruptSlots() throws IOException {
     for (FileCheck check : checks) {
       int slotIndex = check.slotToRepair;
@@ -351,10 +338,8 @@ public final class TermVoteFile implements AutoCloseable {
     }
   }
 
-  /**
-   * Verifies one of the two files through its open descriptor, because closing a second descriptor
-   * would release the process's POSIX lock on the file.
-   */
+  /// Verifies one of the two files through its open descriptor, because closing a second descriptor
+  /// would release the process's POSIX lock on the file.
   private final class FileCheck implements StoredFile {
     static final int NONE = -1;
 

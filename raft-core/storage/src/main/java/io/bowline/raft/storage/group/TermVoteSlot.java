@@ -14,27 +14,23 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One saved term and vote. A {@link TermVoteFile} has two such slots and writes them alternately.
- * Each is a 512-byte record at the start of a 4096-byte block (durability.md rule F5).
- *
- * @param sequence increases by one per write; its lowest bit selects the slot
- */
+/// One saved term and vote. A [TermVoteFile] has two such slots and writes them alternately. Each
+/// is a 512-byte record at the start of a 4096-byte block (durability.md rule F5).
+///
+/// @param sequence increases by one per write; its lowest bit selects the slot
 public record TermVoteSlot(
     long sequence,
     ClusterId cluster,
     Incarnation incarnation,
     Ballot ballot,
     LogRecoveryHints hints) {
-  /** Each slot fills a disk block, so that a torn write cannot corrupt the other slot. */
+  /// Each slot fills a disk block, so that a torn write cannot corrupt the other slot.
   public static final int BLOCK_BYTES = 4096;
 
   static final int VERSION = 2;
 
-  /**
-   * The oldest file format version that a node opens. Never raise it, because files written by
-   * earlier releases must stay readable.
-   */
+  /// The oldest file format version that a node opens. Never raise it, because files written by
+  /// earlier releases must stay readable.
   private static final int MIN_VERSION = 2;
 
   private static final int RECORD_BYTES = 512;
@@ -45,7 +41,7 @@ public record TermVoteSlot(
   private static final int VOTE_INCARNATION = VOTE + FieldCodec.NAME_BYTES;
   private static final int CRC = RECORD_BYTES - 4;
 
-  /** Returns the slot's position in the file, 0 or 1. */
+  /// Returns the slot's position in the file, 0 or 1.
   int slotIndex() {
     return (int) (sequence & 1);
   }
@@ -68,11 +64,9 @@ public record TermVoteSlot(
     return out.position(0);
   }
 
-  /**
-   * Decodes a slot; returns {@code null} if it is corrupt or in the wrong position.
-   *
-   * @throws StorageException if the checksum is valid but the content is not
-   */
+  /// Decodes a slot; returns `null` if it is corrupt or in the wrong position.
+  ///
+  /// @throws StorageException if the checksum is valid but the content is not
   static @Nullable TermVoteSlot decode(Path file, ByteBuffer in, int slotIndex)
       throws StorageException {
     if (!isIntact(in) || (in.getLong(16) & 1) != slotIndex) {
@@ -102,7 +96,7 @@ public record TermVoteSlot(
     }
   }
 
-  /** Checks the magic number and checksum, which have the same position in every version. */
+  /// Checks the magic number and checksum, which have the same position in every version.
   public static boolean isIntact(ByteBuffer in) {
     return in.limit() >= RECORD_BYTES
         && in.getLong(0) == MAGIC

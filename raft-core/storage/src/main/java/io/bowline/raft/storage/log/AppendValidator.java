@@ -7,10 +7,8 @@ import io.bowline.raft.protocol.EntryBatch;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks entries before they are written: indexes must be contiguous, and terms and times must not
- * decrease. Recovery would reject a log that breaks these rules.
- */
+/// Checks entries before they are written: indexes must be contiguous, and terms and times must not
+/// decrease. Recovery would reject a log that breaks these rules.
 final class AppendValidator {
   private final TermAndMembershipIndex termIndex;
   private final EntryReader reader;
@@ -20,11 +18,9 @@ final class AppendValidator {
     this.reader = reader;
   }
 
-  /**
-   * Throws {@link IllegalArgumentException} if a batch is invalid.
-   *
-   * @throws StorageException if the entry before an overwrite cannot be read
-   */
+  /// Throws [IllegalArgumentException] if a batch is invalid.
+  ///
+  /// @throws StorageException if the entry before an overwrite cannot be read
   void validate(List<EntryBatch> batches) throws StorageException {
     long last = termIndex.last().index();
     for (int i = 0; i < batches.size(); i++) {
@@ -73,11 +69,8 @@ final class AppendValidator {
     }
   }
 
-  /**
-   * Returns the timestamp that the leader gave the entry at {@code index}. The last entry's
-   * timestamp is in memory, so a disk read is needed only when an append overwrites earlier
-   * entries.
-   */
+  /// Returns the timestamp that the leader gave the entry at `index`. The last entry's timestamp is
+  /// in memory, so a disk read is needed only when an append overwrites earlier entries.
   static long timeAt(TermAndMembershipIndex termIndex, EntryReader reader, long index)
       throws StorageException {
     if (index == termIndex.last().index()) {
@@ -90,9 +83,7 @@ final class AppendValidator {
     return read.isEmpty() ? 0 : read.lastTime(); // compaction may have just removed the entry
   }
 
-  /**
-   * Returns the last batch before position {@code end} that contains the index, or {@code null}.
-   */
+  /// Returns the last batch before position `end` that contains the index, or `null`.
   private static @Nullable EntryBatch batchContaining(
       List<EntryBatch> batches, int end, long index) {
     for (int i = end - 1; i >= 0; i--) {

@@ -8,24 +8,22 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The header of a block, the unit in which the log is written (durability.md rule F2). It is
- * followed by frames, each of which encodes one entry. Node-local data belongs here, never in a
- * frame.
- *
- * @param epoch the random epoch of the containing segment
- * @param offset the block's offset in its file
- * @param number the block's sequence number across all segments (durability.md rule F3)
- * @param durableBlock all blocks up to this number had been fsynced when this one was written
- * @param previousBlockFirstIndex the first index of the previous block (durability.md rule D-g)
- * @param previous the entry before the block's first entry
- * @param first the first entry's index; for a sync block, the log's next index
- * @param last the last entry; for a sync block, the log's last entry
- * @param count the number of entries
- * @param byteLength the total size of the frames
- * @param commit the commit index, capped at the last durable entry (durability.md rule O5)
- * @param headersCrc CRC32C of the concatenated frame headers
- */
+/// The header of a block, the unit in which the log is written (durability.md rule F2). It is
+/// followed by frames, each of which encodes one entry. Node-local data belongs here, never in a
+/// frame.
+///
+/// @param epoch the random epoch of the containing segment
+/// @param offset the block's offset in its file
+/// @param number the block's sequence number across all segments (durability.md rule F3)
+/// @param durableBlock all blocks up to this number had been fsynced when this one was written
+/// @param previousBlockFirstIndex the first index of the previous block (durability.md rule D-g)
+/// @param previous the entry before the block's first entry
+/// @param first the first entry's index; for a sync block, the log's next index
+/// @param last the last entry; for a sync block, the log's last entry
+/// @param count the number of entries
+/// @param byteLength the total size of the frames
+/// @param commit the commit index, capped at the last durable entry (durability.md rule O5)
+/// @param headersCrc CRC32C of the concatenated frame headers
 record BlockHeader(
     Kind kind,
     long epoch,
@@ -42,31 +40,25 @@ record BlockHeader(
     int headersCrc) {
   static final int HEADER_BYTES = 128;
 
-  /**
-   * The maximum size of a log block. A larger write is split into several blocks. A block exceeds
-   * this size only if it holds a single entry that is larger.
-   */
+  /// The maximum size of a log block. A larger write is split into several blocks. A block exceeds
+  /// this size only if it holds a single entry that is larger.
   static final int MAX_BLOCK_BYTES = 8 << 20;
 
   // The magic number is ASCII "BBLK", read as little-endian.
   private static final int MAGIC = 0x4b4c4242;
   private static final int CRC = HEADER_BYTES - 4;
 
-  /** The effect of a block on the log. */
+  /// The effect of a block on the log.
   enum Kind {
-    /** Appends entries after the last one. */
+    /// Appends entries after the last one.
     APPEND(1),
-    /** Replaces all entries from its first index on (durability.md rule F6). */
+    /// Replaces all entries from its first index on (durability.md rule F6).
     OVERWRITE(2),
-    /**
-     * Reserved for a future log repair feature: a block that restores lost entries without removing
-     * the entries after them (durability.md rule P1).
-     */
+    /// Reserved for a future log repair feature: a block that restores lost entries without
+    /// removing the entries after them (durability.md rule P1).
     FILL(3),
-    /**
-     * A block without entries. It records that earlier blocks were fsynced, so that recovery does
-     * not mistake damage to them for an interrupted write (durability.md rule D-c).
-     */
+    /// A block without entries. It records that earlier blocks were fsynced, so that recovery does
+    /// not mistake damage to them for an interrupted write (durability.md rule D-c).
     SYNC(4);
 
     private final byte code;
@@ -85,12 +77,12 @@ record BlockHeader(
     }
   }
 
-  /** Returns the file offset just after this block's last entry. */
+  /// Returns the file offset just after this block's last entry.
   long end() {
     return offset + HEADER_BYTES + byteLength;
   }
 
-  /** Puts the header at the buffer's position. */
+  /// Puts the header at the buffer's position.
   void encode(ByteBuffer out) {
     int start = out.position();
     out.putInt(MAGIC).put(kind.code).put((byte) 0).putShort((short) 0);
@@ -104,17 +96,13 @@ record BlockHeader(
     out.putInt(FieldCodec.checksum(out, start, CRC, new CRC32C()));
   }
 
-  /**
-   * Whether the bytes at {@code at} may be a block's header: a cheap test before {@link #decode}.
-   */
+  /// Whether the bytes at `at` may be a block's header: a cheap test before [#decode].
   static boolean hasMagic(ByteBuffer in, int at) {
     return in.getInt(at) == MAGIC;
   }
 
-  /**
-   * Decodes the header at {@code at}. Returns {@code null} if it is corrupt, inconsistent or was
-   * not written for file offset {@code offset}. The caller must check the epoch and block number.
-   */
+  /// Decodes the header at `at`. Returns `null` if it is corrupt, inconsistent or was not written
+  /// for file offset `offset`. The caller must check the epoch and block number.
   static @Nullable BlockHeader decode(ByteBuffer in, int at, long offset, CRC32C crc)
       throws StorageException {
     if (in.limit() - at < HEADER_BYTES

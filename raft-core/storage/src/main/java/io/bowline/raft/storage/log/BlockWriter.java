@@ -11,11 +11,9 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Encodes batches of log entries as blocks (a header followed by entries), and appends them to the
- * current segment file through a reusable direct buffer. The caller is responsible for fsync. Owned
- * by the log stage, which performs the node's disk writes.
- */
+/// Encodes batches of log entries as blocks (a header followed by entries), and appends them to the
+/// current segment file through a reusable direct buffer. The caller is responsible for fsync.
+/// Owned by the log stage, which performs the node's disk writes.
 final class BlockWriter {
   private static final int FIRST_STAGING = 64 << 10;
   private static final int MAX_STAGING = 1 << 20;
@@ -25,10 +23,8 @@ final class BlockWriter {
   private final SparseLogIndex index;
   private final FrameHeaderChecksum frameChecksum = new FrameHeaderChecksum();
 
-  /**
-   * The write buffer, which holds file content from offset {@link #stagedAt}. Writes must be
-   * aligned, so the unaligned tail of one write stays here and is repeated by the next.
-   */
+  /// The write buffer, which holds file content from offset [#stagedAt]. Writes must be aligned, so
+  /// the unaligned tail of one write stays here and is repeated by the next.
   private ByteBuffer staging = DiskFile.memory(FIRST_STAGING);
 
   private long stagedAt;
@@ -50,18 +46,16 @@ final class BlockWriter {
   private long commit;
   private long writtenCommit;
 
-  /** The entries and kind of a block that is about to be written. */
+  /// The entries and kind of a block that is about to be written.
   private record PlannedBlock(EntryBatch batch, BlockHeader.Kind kind) {}
 
-  /**
-   * Creates a writer for a segment that has no header or blocks yet.
-   *
-   * @param durableBlock the number of the log's last block; it and all earlier ones are durable
-   * @param firstOfLastBlock the first index of that block
-   * @param commit the last known commit index
-   * @param lastNumber the highest block number ever seen; new blocks get higher ones (durability.md
-   *     rule F3)
-   */
+  /// Creates a writer for a segment that has no header or blocks yet.
+  ///
+  /// @param durableBlock the number of the log's last block; it and all earlier ones are durable
+  /// @param firstOfLastBlock the first index of that block
+  /// @param commit the last known commit index
+  /// @param lastNumber the highest block number ever seen; new blocks get higher ones
+  ///   (durability.md rule F3)
   BlockWriter(
       Segment segment,
       DiskFile file,
@@ -86,7 +80,7 @@ final class BlockWriter {
     this.unit = file.writeUnit();
   }
 
-  /** Switches to a new segment, whose header is written together with its first block. */
+  /// Switches to a new segment, whose header is written together with its first block.
   void startSegment(Segment next, DiskFile nextFile, SegmentPreallocator nextPreallocator) {
     segment = next;
     file = nextFile;
@@ -103,7 +97,7 @@ final class BlockWriter {
     return segment;
   }
 
-  /** Returns the active segment's file. */
+  /// Returns the active segment's file.
   DiskFile file() {
     return file;
   }
@@ -112,12 +106,12 @@ final class BlockWriter {
     return preallocator;
   }
 
-  /** Returns the file offset of the next block. */
+  /// Returns the file offset of the next block.
   long position() {
     return position;
   }
 
-  /** The number of the newest block, durable or not. */
+  /// The number of the newest block, durable or not.
   long lastBlock() {
     return lastBlock;
   }
@@ -134,43 +128,37 @@ final class BlockWriter {
     return commit > writtenCommit;
   }
 
-  /** Returns whether the active segment has no blocks. */
+  /// Returns whether the active segment has no blocks.
   boolean isEmpty() {
     return blocks == 0;
   }
 
-  /**
-   * Returns whether the segment is empty or ends with a sync block, an empty block that records all
-   * earlier blocks as durable. If so, no further sync block is needed.
-   */
+  /// Returns whether the segment is empty or ends with a sync block, an empty block that records
+  /// all earlier blocks as durable. If so, no further sync block is needed.
   boolean tailIsProven() {
     return blocks == 0 || lastKind == BlockHeader.Kind.SYNC;
   }
 
-  /** Calls {@link #markDurable} unless the segment is empty. */
+  /// Calls [#markDurable] unless the segment is empty.
   void markDurableIfWritten() {
     if (blocks > 0) {
       markDurable();
     }
   }
 
-  /**
-   * Marks all written blocks as durable. The next block header records this (durability.md rule
-   * F3).
-   */
+  /// Marks all written blocks as durable. The next block header records this (durability.md rule
+  /// F3).
   void markDurable() {
     durableBlock = lastBlock;
   }
 
-  /**
-   * Raises the commit index that later block headers record for use by recovery. The value is
-   * capped at the last durable entry (durability.md rule O5).
-   */
+  /// Raises the commit index that later block headers record for use by recovery. The value is
+  /// capped at the last durable entry (durability.md rule O5).
   void advanceCommitHint(long index) {
     commit = Math.max(commit, Math.min(index, termIndex.last().index()));
   }
 
-  /** Returns an upper bound on the file space that {@link #write} needs for these batches. */
+  /// Returns an upper bound on the file space that [#write] needs for these batches.
   long requiredBytes(List<EntryBatch> batches) {
     long bytes = 0;
     for (EntryBatch batch : batches) {
@@ -181,12 +169,12 @@ final class BlockWriter {
     return bytes;
   }
 
-  /** Writes one group commit into preallocated space, without fsync. */
+  /// Writes one group commit into preallocated space, without fsync.
   void write(List<EntryBatch> batches) throws IOException {
     writeBlocks(planBlocks(batches));
   }
 
-  /** Like {@link #write}, for the entries of a block that recovery found. */
+  /// Like [#write], for the entries of a block that recovery found.
   void writeCopy(BlockHeader original, List<EntryBatch> batches) throws IOException {
     List<PlannedBlock> pieces = planBlocks(batches);
     if (original.first() <= termIndex.before().index()) {
@@ -219,10 +207,8 @@ final class BlockWriter {
     }
   }
 
-  /**
-   * Writes an empty block that records the durability of all earlier blocks (durability.md rule
-   * D-c).
-   */
+  /// Writes an empty block that records the durability of all earlier blocks (durability.md rule
+  /// D-c).
   void writeSync() throws IOException {
     beginStaging();
     EntryId last = termIndex.last();
@@ -232,16 +218,14 @@ final class BlockWriter {
     index.add(segment, block, 0, null);
   }
 
-  /** Writes only the segment header. */
+  /// Writes only the segment header.
   void writeHeader() throws IOException {
     beginStaging();
     finish();
   }
 
-  /**
-   * Writes the footer that marks the segment file as complete. All its blocks must already be
-   * durable (durability.md rule F4).
-   */
+  /// Writes the footer that marks the segment file as complete. All its blocks must already be
+  /// durable (durability.md rule F4).
   void writeFooter() throws IOException {
     SegmentHeader header = segment.header();
     new SegmentFooter(
@@ -257,10 +241,8 @@ final class BlockWriter {
     finish();
   }
 
-  /**
-   * Merges consecutive batches into log blocks. A new block starts when the size limit is reached,
-   * or when a batch replaces earlier entries instead of following them.
-   */
+  /// Merges consecutive batches into log blocks. A new block starts when the size limit is reached,
+  /// or when a batch replaces earlier entries instead of following them.
   private List<PlannedBlock> planBlocks(List<EntryBatch> batches) {
     List<PlannedBlock> pieces = new ArrayList<>(batches.size());
     List<EntryBatch> joined = new ArrayList<>(batches.size());
@@ -381,10 +363,8 @@ final class BlockWriter {
     staging.put(ZEROS, 0, (int) (end - stagedAt - staging.position()));
   }
 
-  /**
-   * Writes the buffer, zero-padded to the file's write alignment. Keeps the unaligned tail, because
-   * the next write must start at an aligned offset and repeat it.
-   */
+  /// Writes the buffer, zero-padded to the file's write alignment. Keeps the unaligned tail,
+  /// because the next write must start at an aligned offset and repeat it.
   private void finish() throws IOException {
     int length = staging.position();
     int alignedLength = length + unit - 1 & -unit;
@@ -394,7 +374,7 @@ final class BlockWriter {
     keep(length & -unit, length);
   }
 
-  /** Frees buffer space by writing everything up to the last aligned offset. */
+  /// Frees buffer space by writing everything up to the last aligned offset.
   private void flush() throws IOException {
     int length = staging.position();
     int alignedLength = length & -unit;
@@ -413,7 +393,7 @@ final class BlockWriter {
     file.write(staging.slice(0, length), stagedAt);
   }
 
-  /** Moves the given range to the start of the buffer and discards the rest. */
+  /// Moves the given range to the start of the buffer and discards the rest.
   private void keep(int from, int to) {
     staging.limit(to).position(from);
     staging.compact();

@@ -5,10 +5,8 @@ import io.bowline.raft.storage.RaftStorage.DiskSpaceListener;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tracks whether preallocation is failing for lack of space (durability.md rule D-e), and notifies
- * a listener of each change. Thread-safe.
- */
+/// Tracks whether preallocation is failing for lack of space (durability.md rule D-e), and notifies
+/// a listener of each change. Thread-safe.
 final class DiskFullTracker {
   private @Nullable DiskSpaceListener listener;
   private @Nullable IOException shortage;

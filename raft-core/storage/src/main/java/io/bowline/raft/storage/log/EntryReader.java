@@ -10,11 +10,9 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
-/**
- * Reads log entries from segment files and verifies their checksums and fingerprints. The block
- * headers and padding between entries are removed within the read buffer, so the result holds only
- * contiguous encoded entries. Thread-safe.
- */
+/// Reads log entries from segment files and verifies their checksums and fingerprints. The block
+/// headers and padding between entries are removed within the read buffer, so the result holds only
+/// contiguous encoded entries. Thread-safe.
 final class EntryReader {
   private final SparseLogIndex index;
   private final SegmentFileCache files;
@@ -68,7 +66,7 @@ final class EntryReader {
     }
   }
 
-  /** Loads the file ranges, merging adjacent ones into a single read. */
+  /// Loads the file ranges, merging adjacent ones into a single read.
   private byte[] load(SparseLogIndex.FileRange[] parts) throws StorageException {
     long length = 0;
     for (SparseLogIndex.FileRange part : parts) {
@@ -102,10 +100,8 @@ final class EntryReader {
     return bytes;
   }
 
-  /**
-   * Removes block headers and padding from one file range in the array, by moving its entries from
-   * position {@code from} down to {@code to}. Returns where they end.
-   */
+  /// Removes block headers and padding from one file range in the array, by moving its entries from
+  /// position `from` down to `to`. Returns where they end.
   private static int packFrames(
       SparseLogIndex.FileRange part, byte[] bytes, int from, int to, CRC32C crc)
       throws StorageException {
@@ -146,10 +142,8 @@ final class EntryReader {
     return target;
   }
 
-  /**
-   * Returns the total size of the encoded entries that start at {@code from} and have indexes up to
-   * {@code last}.
-   */
+  /// Returns the total size of the encoded entries that start at `from` and have indexes up to
+  /// `last`.
   private static int bytesUpTo(long last, byte[] bytes, int from, int length) {
     int at = from;
     int end = from + length;

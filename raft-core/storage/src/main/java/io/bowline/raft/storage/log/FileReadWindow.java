@@ -6,7 +6,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/** A sliding buffer for reading a file sequentially in large chunks. Not thread-safe. */
+/// A sliding buffer for reading a file sequentially in large chunks. Not thread-safe.
 final class FileReadWindow {
   private static final int BYTES = 1 << 20;
 
@@ -22,9 +22,7 @@ final class FileReadWindow {
     this(file, BYTES, 0);
   }
 
-  /**
-   * Returns a window that is cheap to create for each step, and whose reads bypass the page cache.
-   */
+  /// Returns a window that is cheap to create for each step, and whose reads bypass the page cache.
   static FileReadWindow forScrubbing(DiskFile file) throws IOException {
     return new FileReadWindow(file, 2 * StoredFile.MIN_READ_BYTES, StoredFile.MIN_READ_BYTES);
   }
@@ -41,12 +39,12 @@ final class FileReadWindow {
     return ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
   }
 
-  /** The file's length. */
+  /// The file's length.
   long size() {
     return size;
   }
 
-  /** Loads the given range into the window; returns false if the file is too short. */
+  /// Loads the given range into the window; returns false if the file is too short.
   boolean load(long offset, long needed) throws IOException {
     if (offset + needed > size || needed > Integer.MAX_VALUE) {
       return false;
@@ -57,7 +55,7 @@ final class FileReadWindow {
     return offset + needed <= start + length;
   }
 
-  /** Slides the window, keeping any overlap so that a forward scan reads each byte once. */
+  /// Slides the window, keeping any overlap so that a forward scan reads each byte once.
   private void move(long offset, int needed) throws IOException {
     int kept = offset >= start && offset < start + length ? (int) (start + length - offset) : 0;
     byte[] before = bytes;
@@ -78,7 +76,7 @@ final class FileReadWindow {
     view.limit(length);
   }
 
-  /** The window's bytes; see {@link #positionOf}. */
+  /// The window's bytes; see [#positionOf].
   ByteBuffer view() {
     return view;
   }
@@ -87,7 +85,7 @@ final class FileReadWindow {
     return bytes;
   }
 
-  /** Converts a loaded file offset to a position in the window. */
+  /// Converts a loaded file offset to a position in the window.
   int positionOf(long offset) {
     return (int) (offset - start);
   }

@@ -3,14 +3,12 @@ package io.bowline.raft.storage.log;
 import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.protocol.Frame;
 
-/** Iterates over the encoded entries (frames) of a batch without allocating an object for each. */
+/// Iterates over the encoded entries (frames) of a batch without allocating an object for each.
 final class FrameCursor {
   private FrameCursor() {}
 
-  /**
-   * Returns the CRC32C of the concatenated frame headers, as stored in the block header
-   * (durability.md rule F2).
-   */
+  /// Returns the CRC32C of the concatenated frame headers, as stored in the block header
+  /// (durability.md rule F2).
   static int headersCrc(EntryBatch batch, FrameHeaderChecksum run) {
     run.reset();
     batch.writeTo((bytes, offset, length) -> {
@@ -23,14 +21,14 @@ final class FrameCursor {
     return run.value();
   }
 
-  /** Returns the {@link Frame#fingerprint} of the batch. */
+  /// Returns the [Frame#fingerprint] of the batch.
   static int fingerprint(EntryBatch batch) {
     int[] sum = new int[1];
     batch.writeTo((bytes, from, length) -> sum[0] += Frame.fingerprint(bytes, from, from + length));
     return sum[0];
   }
 
-  /** Visits each frame. */
+  /// Visits each frame.
   static void walk(EntryBatch batch, SparseLogIndex.FrameVisitor visitor) {
     int[] before = new int[1];
     int[] sum = new int[1];

@@ -16,11 +16,9 @@ import java.util.List;
 import java.util.Locale;
 import java.util.zip.CRC32C;
 
-/**
- * Verifies the encoded entries (frames) of one log block, and collects their terms and membership
- * changes. One checksum covers all frame headers; only if it fails is each header checked
- * separately, to locate the corruption.
- */
+/// Verifies the encoded entries (frames) of one log block, and collects their terms and membership
+/// changes. One checksum covers all frame headers; only if it fails is each header checked
+/// separately, to locate the corruption.
 final class FrameVerifier {
   private final Path path;
   private final BlockHeader block;
@@ -48,10 +46,7 @@ final class FrameVerifier {
     this.crc = crc;
   }
 
-  /**
-   * Verifies frames that start at position {@code from} in the array and at {@code offset} in the
-   * file.
-   */
+  /// Verifies frames that start at position `from` in the array and at `offset` in the file.
   void verify(byte[] bytes, int from, long offset) throws StorageException {
     boolean headersAgree = headersMatchBlock(bytes, from);
     int at = from;
@@ -101,9 +96,7 @@ final class FrameVerifier {
     }
   }
 
-  /**
-   * Returns whether the frames are in order, fill the block exactly and match its header checksum.
-   */
+  /// Returns whether the frames are in order, fill the block exactly and match its header checksum.
   private boolean headersMatchBlock(byte[] bytes, int from) {
     frameChecksum.reset();
     int at = from;
@@ -181,17 +174,17 @@ final class FrameVerifier {
     }
   }
 
-  /** Returns the corruption found; empty if all frames are intact. */
+  /// Returns the corruption found; empty if all frames are intact.
   List<LogCorruption> corruptions() {
     return corruptions;
   }
 
-  /** Returns the {@link Frame#fingerprint} of the verified frames. */
+  /// Returns the [Frame#fingerprint] of the verified frames.
   int fingerprint() {
     return fingerprint;
   }
 
-  /** Returns the verified block. Valid only if no corruption was found. */
+  /// Returns the verified block. Valid only if no corruption was found.
   IntactBlock block(int headersCrc, long blocks, long entries) {
     return new IntactBlock(
         block,

@@ -20,24 +20,22 @@ import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
-/**
- * Reads the log of a version 1 directory without changing it.
- *
- * <p>Segments, blocks and frame headers have the current layout, but session and membership
- * payloads do not, so entries are returned undecoded. Version 1 had no snapshots: the log always
- * starts at index 1. As in {@link RecoveryScan}, an invalid tail is ignored unless something proves
- * that it was durable.
- *
- * <p>The log is streamed. The constructor finds the blocks that overwrite earlier entries, so that
- * {@link #forEach} can skip those entries. Not thread-safe.
- */
+/// Reads the log of a version 1 directory without changing it.
+///
+/// Segments, blocks and frame headers have the current layout, but session and membership payloads
+/// do not, so entries are returned undecoded. Version 1 had no snapshots: the log always starts at
+/// index 1. As in [RecoveryScan], an invalid tail is ignored unless something proves that it was
+/// durable.
+///
+/// The log is streamed. The constructor finds the blocks that overwrite earlier entries, so that
+/// [#forEach] can skip those entries. Not thread-safe.
 public final class LegacyLog {
-  /** A log entry with its replicated time in nanoseconds and its little-endian payload. */
+  /// A log entry with its replicated time in nanoseconds and its little-endian payload.
   public record Entry(EntryId id, long time, EntryType type, ByteBuffer payload) {}
 
-  /** Receives entries in index order. */
+  /// Receives entries in index order.
   public interface EntryVisitor {
-    /** Handles one entry. */
+    /// Handles one entry.
     void visit(Entry entry) throws IOException;
   }
 
@@ -49,22 +47,18 @@ public final class LegacyLog {
   private final Identity owner;
   private final List<Path> files;
 
-  /**
-   * For each block that replaces earlier log entries, maps the block's number to the first index
-   * that it replaces. Invariant: the values increase with the keys.
-   */
+  /// For each block that replaces earlier log entries, maps the block's number to the first index
+  /// that it replaces. Invariant: the values increase with the keys.
   private final NavigableMap<Long, Long> overwrites = new TreeMap<>();
 
   private EntryId last = EntryId.ZERO;
   private long lastBlock;
   private long durableBlock;
 
-  /**
-   * Verifies every segment in {@code directory}.
-   *
-   * @param durableBlock highest block number that the ballot file records as durable
-   * @throws IOException if the log is corrupt, incomplete or belongs to another replica
-   */
+  /// Verifies every segment in `directory`.
+  ///
+  /// @param durableBlock highest block number that the ballot file records as durable
+  /// @throws IOException if the log is corrupt, incomplete or belongs to another replica
   public LegacyLog(Path directory, Identity owner, long durableBlock) throws IOException {
     this.owner = owner;
     this.durableBlock = durableBlock;
@@ -85,12 +79,12 @@ public final class LegacyLog {
     }
   }
 
-  /** Returns the last entry, or {@link EntryId#ZERO} if the log is empty. */
+  /// Returns the last entry, or [EntryId#ZERO] if the log is empty.
   public EntryId last() {
     return last;
   }
 
-  /** Visits the entries from index 1 to {@link #last}. */
+  /// Visits the entries from index 1 to [#last].
   public void forEach(EntryVisitor visitor) throws IOException {
     scan((file, blocks) -> {
       try (RandomAccessFile in = new RandomAccessFile(file.toFile(), "r")) {

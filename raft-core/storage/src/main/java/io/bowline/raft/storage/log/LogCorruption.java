@@ -4,43 +4,37 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/**
- * A corrupt region of the log and the indexes that it makes untrustworthy (durability.md rules D-a,
- * D-g).
- */
+/// A corrupt region of the log and the indexes that it makes untrustworthy (durability.md rules
+/// D-a, D-g).
 sealed interface LogCorruption {
-  /** A last index that means "to the end of the log". */
+  /// A last index that means "to the end of the log".
   long OPEN_END = Long.MAX_VALUE;
 
-  /** The affected segment file. */
+  /// The affected segment file.
   Path file();
 
-  /**
-   * Returns the number of the first affected log block. Unless that block is known to have been
-   * fsynced, the damage may be just a write that a crash interrupted (durability.md rule D-b).
-   */
+  /// Returns the number of the first affected log block. Unless that block is known to have been
+  /// fsynced, the damage may be just a write that a crash interrupted (durability.md rule D-b).
   long firstBlock();
 
-  /** Returns the first log index whose entry cannot be trusted. */
+  /// Returns the first log index whose entry cannot be trusted.
   long firstIndex();
 
-  /**
-   * Returns the last log index whose entry cannot be trusted; less than the first if no entry is
-   * lost.
-   */
+  /// Returns the last log index whose entry cannot be trusted; less than the first if no entry is
+  /// lost.
   long lastIndex();
 
-  /** Describes the file, offset and problem. */
+  /// Describes the file, offset and problem.
   String description();
 
-  /** Describes all corruptions in one message. */
+  /// Describes all corruptions in one message.
   static String describeAll(List<LogCorruption> all) {
     return all.stream()
         .map(one -> one.description() + ": " + one.describeIndexes())
         .collect(Collectors.joining("; "));
   }
 
-  /** Describes the range of faulty indexes. */
+  /// Describes the range of faulty indexes.
   default String describeIndexes() {
     if (lastIndex() == OPEN_END) {
       return "indexes from " + firstIndex() + " on are faulty";
@@ -53,7 +47,7 @@ sealed interface LogCorruption {
         : "indexes " + firstIndex() + " to " + lastIndex() + " are faulty";
   }
 
-  /** A log block whose header is intact but whose entries are corrupt. */
+  /// A log block whose header is intact but whose entries are corrupt.
   record CorruptEntries(Path file, long firstBlock, long firstIndex, long lastIndex, String why)
       implements LogCorruption {
     @Override
@@ -62,7 +56,7 @@ sealed interface LogCorruption {
     }
   }
 
-  /** A range of missing or unreadable blocks. */
+  /// A range of missing or unreadable blocks.
   record MissingBlocks(
       Path file, long offset, long firstBlock, long lastBlock, long firstIndex, long lastIndex)
       implements LogCorruption {
@@ -76,7 +70,7 @@ sealed interface LogCorruption {
     }
   }
 
-  /** A segment that is missing, or whose header or footer is corrupt. */
+  /// A segment that is missing, or whose header or footer is corrupt.
   record CorruptSegment(Path file, long firstIndex, long lastIndex, String why)
       implements LogCorruption {
     @Override

@@ -19,11 +19,9 @@ import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Creates or recovers the log in {@code DIR/log}. Recovery has two steps: {@link #read} verifies
- * the log without changing it, and {@link #reopen} makes the recovered entries durable
- * (durability.md rule D-h). Not thread-safe.
- */
+/// Creates or recovers the log in `DIR/log`. Recovery has two steps: [#read] verifies the log
+/// without changing it, and [#reopen] makes the recovered entries durable (durability.md rule D-h).
+/// Not thread-safe.
 public final class LogDirectory {
   private static final int COPY_BUFFER_BYTES = 1 << 20;
 
@@ -33,11 +31,9 @@ public final class LogDirectory {
   private final Executor background;
   private @Nullable RecoveryScan found;
 
-  /**
-   * Creates an instance without accessing the directory.
-   *
-   * @param background runs the tasks that preallocate log files
-   */
+  /// Creates an instance without accessing the directory.
+  ///
+  /// @param background runs the tasks that preallocate log files
   public LogDirectory(Disk disk, Path directory, StorageOptions options, Executor background) {
     this.disk = disk;
     this.directory = directory;
@@ -45,24 +41,22 @@ public final class LogDirectory {
     this.background = background;
   }
 
-  /** Creates an empty log. */
+  /// Creates an empty log.
   public SegmentedLog create(Identity owner, RandomGenerator random, FailureLatch failureLatch)
       throws IOException {
     return open(reopener(owner, random).create(), random, failureLatch);
   }
 
-  /**
-   * Reads and verifies all segments.
-   *
-   * @param durableBlock the highest block number that the ballot file records as durable
-   * @param usedBlock block numbers up to this one must not be reused
-   * @param ballotTerm the stored term, which no entry may exceed (durability.md rule O2)
-   * @param snapshot the newest snapshot's last entry; entries up to it may be missing
-   *     (durability.md rule D-i)
-   * @param namedIndex the index of the newest snapshot file, even if corrupt; compaction cannot
-   *     have passed it (durability.md rule F7)
-   * @throws io.bowline.raft.disk.StorageException if the log is corrupt or incomplete
-   */
+  /// Reads and verifies all segments.
+  ///
+  /// @param durableBlock the highest block number that the ballot file records as durable
+  /// @param usedBlock block numbers up to this one must not be reused
+  /// @param ballotTerm the stored term, which no entry may exceed (durability.md rule O2)
+  /// @param snapshot the newest snapshot's last entry; entries up to it may be missing
+  ///   (durability.md rule D-i)
+  /// @param namedIndex the index of the newest snapshot file, even if corrupt; compaction cannot
+  ///   have passed it (durability.md rule F7)
+  /// @throws io.bowline.raft.disk.StorageException if the log is corrupt or incomplete
   public void read(
       Identity owner,
       long durableBlock,
@@ -78,14 +72,12 @@ public final class LogDirectory {
     found = scan;
   }
 
-  /**
-   * Determines the intact prefix of a possibly corrupt log, without changing it.
-   *
-   * @param durableBlock the highest block number that the ballot file records as durable
-   * @param snapshot the last entry of the newest intact snapshot
-   * @throws io.bowline.raft.disk.StorageException if segments belong to another directory or
-   *     contradict each other
-   */
+  /// Determines the intact prefix of a possibly corrupt log, without changing it.
+  ///
+  /// @param durableBlock the highest block number that the ballot file records as durable
+  /// @param snapshot the last entry of the newest intact snapshot
+  /// @throws io.bowline.raft.disk.StorageException if segments belong to another directory or
+  ///   contradict each other
   public RecoverableLog findIntactPrefix(Identity owner, long durableBlock, EntryId snapshot)
       throws IOException {
     long index = snapshot.index();
@@ -96,10 +88,8 @@ public final class LogDirectory {
     return prefix;
   }
 
-  /**
-   * Truncates the log at the first corruption. Deletes the newest files first, so that a retry
-   * after a crash finds the same intact prefix.
-   */
+  /// Truncates the log at the first corruption. Deletes the newest files first, so that a retry
+  /// after a crash finds the same intact prefix.
   public void truncateAtCorruption(RecoverableLog found, Identity owner, RandomGenerator random)
       throws IOException {
     Path last = found.lastIntactFile();
@@ -141,18 +131,14 @@ public final class LogDirectory {
     return scan;
   }
 
-  /**
-   * Returns whether reading the log found any entry, including one not known to have been fsynced.
-   */
+  /// Returns whether reading the log found any entry, including one not known to have been fsynced.
   public boolean hasEntries() {
     return completedScan().hasEntries();
   }
 
-  /**
-   * Returns the last membership entry that is known to be committed, or null if there is none.
-   *
-   * @param commitHint the commit index in the ballot file; block headers may record a higher one
-   */
+  /// Returns the last membership entry that is known to be committed, or null if there is none.
+  ///
+  /// @param commitHint the commit index in the ballot file; block headers may record a higher one
   public @Nullable MembershipAt lastCommittedMembership(long commitHint) {
     BlockReplayer replay = completedScan().replay();
     IntactBlock last =
@@ -164,22 +150,22 @@ public final class LogDirectory {
         .orElse(null);
   }
 
-  /** Returns the number of the last block known to be durable. */
+  /// Returns the number of the last block known to be durable.
   public long lastBlock() {
     return completedScan().replay().appliedNumber();
   }
 
-  /** Returns the recovery findings for the operator. */
+  /// Returns the recovery findings for the operator.
   public RecoveryReport report() {
     return completedScan().report();
   }
 
-  /** Returns a read-only view of the log. Requires {@link #read}. */
+  /// Returns a read-only view of the log. Requires [#read].
   public ReadOnlyLog view() throws IOException {
     return new ReadOnlyLog(disk, completedScan().replay());
   }
 
-  /** Opens the log for appending. Requires {@link #read}. */
+  /// Opens the log for appending. Requires [#read].
   public SegmentedLog reopen(Identity owner, RandomGenerator random, FailureLatch failureLatch)
       throws IOException {
     return open(reopener(owner, random).reopen(completedScan()), random, failureLatch);

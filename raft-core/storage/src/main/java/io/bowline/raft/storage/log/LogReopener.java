@@ -16,12 +16,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/**
- * Makes a recovered log durable and opens it for appending (durability.md rule D-h). After a crash,
- * the last blocks may exist only in the page cache. This class therefore ends the last segment file
- * with a footer, starts a new file, and copies into it the blocks not known to have been fsynced.
- * Each step is idempotent, so a crash at any write leads to the same recovered log.
- */
+/// Makes a recovered log durable and opens it for appending (durability.md rule D-h). After a
+/// crash, the last blocks may exist only in the page cache. This class therefore ends the last
+/// segment file with a footer, starts a new file, and copies into it the blocks not known to have
+/// been fsynced. Each step is idempotent, so a crash at any write leads to the same recovered log.
 final class LogReopener {
   private final Disk disk;
   private final Path directory;
@@ -37,7 +35,7 @@ final class LogReopener {
     this.random = random;
   }
 
-  /** Creates an empty log. */
+  /// Creates an empty log.
   RecoveredLog create() throws IOException {
     SegmentHeader header = header(1, 1, EntryId.ZERO);
     Path path = directory.resolve(NextSegmentPreparer.name(1, NextSegmentPreparer.LOG));
@@ -49,7 +47,7 @@ final class LogReopener {
         List.of());
   }
 
-  /** Opens a scanned log for appending. */
+  /// Opens a scanned log for appending.
   RecoveredLog reopen(RecoveryScan found) throws IOException {
     removeTemporaryFiles();
     // A killed process may have renamed the newest segment without an fsync. That name must be
@@ -89,7 +87,7 @@ final class LogReopener {
         last);
   }
 
-  /** Deletes preallocated and temporary files left by an earlier process. */
+  /// Deletes preallocated and temporary files left by an earlier process.
   private void removeTemporaryFiles() throws IOException {
     for (String name : disk.list(directory)) {
       if (name.endsWith(NextSegmentPreparer.READY) || name.endsWith(NextSegmentPreparer.TEMP)) {
@@ -98,12 +96,10 @@ final class LogReopener {
     }
   }
 
-  /**
-   * Writes the footer that marks the segment file as complete. It goes after the last intact block,
-   * even one not known to be durable, because such blocks must stay readable until their copies in
-   * the next segment are fsynced. An existing footer is rewritten, because it may exist only in the
-   * page cache.
-   */
+  /// Writes the footer that marks the segment file as complete. It goes after the last intact
+  /// block, even one not known to be durable, because such blocks must stay readable until their
+  /// copies in the next segment are fsynced. An existing footer is rewritten, because it may exist
+  /// only in the page cache.
   private void seal(Segment segment, long end, BlockReplayer replay) throws IOException {
     IntactBlock last = replay.applied();
     if (last == null) {
@@ -127,10 +123,8 @@ final class LogReopener {
     }
   }
 
-  /**
-   * Creates the segment atomically: write a temporary file, fsync, rename, fsync the directory
-   * (durability.md rule F7).
-   */
+  /// Creates the segment atomically: write a temporary file, fsync, rename, fsync the directory
+  /// (durability.md rule F7).
   private RecoveredLog publish(
       SegmentHeader header,
       Path path,
@@ -157,10 +151,8 @@ final class LogReopener {
     }
   }
 
-  /**
-   * Writes the segment header and copies the blocks not known to be durable, with new numbers
-   * (durability.md rule F3).
-   */
+  /// Writes the segment header and copies the blocks not known to be durable, with new numbers
+  /// (durability.md rule F3).
   private BlockWriter write(
       Segment segment, DiskFile file, BlockReplayer replay, long highestNumber) throws IOException {
     SegmentPreallocator zeros = new SegmentPreallocator(file, 0, SegmentPreallocator.FIRST_STEP);

@@ -8,14 +8,12 @@ import java.nio.file.Path;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Prepares the log's next segment file under a temporary name, zero-filled and fsynced
- * (durability.md rule F4). The file holds no entries yet, so running out of space here loses
- * nothing and can be retried (durability.md rule D-e).
- *
- * <p>Thread-safe. A background task normally creates the file; the log writer does so itself if it
- * needs the file first.
- */
+/// Prepares the log's next segment file under a temporary name, zero-filled and fsynced
+/// (durability.md rule F4). The file holds no entries yet, so running out of space here loses
+/// nothing and can be retried (durability.md rule D-e).
+///
+/// Thread-safe. A background task normally creates the file; the log writer does so itself if it
+/// needs the file first.
 final class NextSegmentPreparer {
   static final String LOG = ".log";
   static final String READY = ".ready";
@@ -29,10 +27,10 @@ final class NextSegmentPreparer {
   private long lastUsedNumber;
   private boolean closed;
 
-  /** A prepared, open segment file. */
+  /// A prepared, open segment file.
   record PreparedSegment(Path path, long number, DiskFile file, SegmentPreallocator preallocator) {}
 
-  /** Creates a preparer for the segments after number {@code used}. */
+  /// Creates a preparer for the segments after number `used`.
   NextSegmentPreparer(Disk disk, Path directory, RecycledSegmentPool spares, long lastUsedNumber) {
     this.disk = disk;
     this.directory = directory;
@@ -40,16 +38,14 @@ final class NextSegmentPreparer {
     this.lastUsedNumber = lastUsedNumber;
   }
 
-  /** Returns a file name made of the 20-digit segment number and a suffix. */
+  /// Returns a file name made of the 20-digit segment number and a suffix.
   static String name(long number, String suffix) {
     String digits = Long.toString(number);
     return "0".repeat(20 - digits.length()) + digits + suffix;
   }
 
-  /**
-   * Background version of {@link #prepare}. The task may run late, so it does nothing if the
-   * segment is already in use or the log is closed.
-   */
+  /// Background version of [#prepare]. The task may run late, so it does nothing if the segment is
+  /// already in use or the log is closed.
   void prepareAhead(long number, long zeroBytes) throws IOException {
     lock.lock();
     try {
@@ -61,7 +57,7 @@ final class NextSegmentPreparer {
     }
   }
 
-  /** Returns the prepared file, creating it if necessary. */
+  /// Returns the prepared file, creating it if necessary.
   PreparedSegment prepare(long number, long zeroBytes) throws IOException {
     lock.lock();
     try {
@@ -105,10 +101,8 @@ final class NextSegmentPreparer {
     }
   }
 
-  /**
-   * Reuses a segment file that compaction has freed. Its old header is zeroed, because recovery
-   * would otherwise accept the file's old content as part of the log.
-   */
+  /// Reuses a segment file that compaction has freed. Its old header is zeroed, because recovery
+  /// would otherwise accept the file's old content as part of the log.
   private PreparedSegment recycleFile(Path spare, long number, long step) throws IOException {
     DiskFile file = disk.open(spare);
     boolean done = false;
@@ -130,7 +124,7 @@ final class NextSegmentPreparer {
     WholeFile.deleteIfThere(disk, path);
   }
 
-  /** Returns whether a prepared file is available. */
+  /// Returns whether a prepared file is available.
   boolean isReady() {
     lock.lock();
     try {
@@ -140,7 +134,7 @@ final class NextSegmentPreparer {
     }
   }
 
-  /** Records that the prepared file is now the active segment. */
+  /// Records that the prepared file is now the active segment.
   void markUsed(long number) {
     lock.lock();
     try {
@@ -151,7 +145,7 @@ final class NextSegmentPreparer {
     }
   }
 
-  /** Deletes any unused prepared file. */
+  /// Deletes any unused prepared file.
   void close() throws IOException {
     lock.lock();
     try {

@@ -9,17 +9,15 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A read-only view of the entries that the next start would recover. Not thread-safe. */
+/// A read-only view of the entries that the next start would recover. Not thread-safe.
 public final class ReadOnlyLog implements Closeable {
   private final SegmentFileCache files;
   private final EntryReader proven;
   private final long first;
   private long lastProven;
 
-  /**
-   * The entries at the end of the log that are not known to have been fsynced. A starting node
-   * would keep them and write them again, so this view includes them (durability.md rule D-h).
-   */
+  /// The entries at the end of the log that are not known to have been fsynced. A starting node
+  /// would keep them and write them again, so this view includes them (durability.md rule D-h).
   private final List<EntryBatch> unprovenTail = new ArrayList<>();
 
   ReadOnlyLog(Disk disk, BlockReplayer replay) throws IOException {
@@ -36,7 +34,7 @@ public final class ReadOnlyLog implements Closeable {
     }
   }
 
-  /** Appends a batch, replacing any entries from its first index on (durability.md rule F6). */
+  /// Appends a batch, replacing any entries from its first index on (durability.md rule F6).
   private void add(EntryBatch batch) {
     long end = batch.firstIndex() - 1;
     lastProven = Math.min(lastProven, end);
@@ -46,20 +44,17 @@ public final class ReadOnlyLog implements Closeable {
     unprovenTail.add(batch);
   }
 
-  /** Returns the index at which the log starts, even if it is empty. */
+  /// Returns the index at which the log starts, even if it is empty.
   public long firstIndex() {
     return first;
   }
 
-  /** Returns the last index, or {@code firstIndex() - 1} if the log is empty. */
+  /// Returns the last index, or `firstIndex() - 1` if the log is empty.
   public long lastIndex() {
     return unprovenTail.isEmpty() ? lastProven : unprovenTail.getLast().lastIndex();
   }
 
-  /**
-   * Reads about {@code maxBytes} of entries, at least one. The result is empty past the end of the
-   * log.
-   */
+  /// Reads about `maxBytes` of entries, at least one. The result is empty past the end of the log.
   public EntryBatch read(long firstIndex, long maxBytes) throws StorageException {
     if (firstIndex <= lastProven) {
       EntryBatch found = proven.read(firstIndex, maxBytes);

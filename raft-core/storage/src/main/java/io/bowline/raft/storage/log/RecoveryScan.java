@@ -12,14 +12,12 @@ import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The read-only phase of crash recovery: scans all segments and decides which entries are valid
- * (durability.md rules D-a to D-h).
- *
- * <p>A block is <i>proven</i> if a later header, a footer or the ballot file records it as durable.
- * An invalid proven block is corruption and prevents startup. An invalid unproven block is a torn
- * tail and is dropped. {@link LogReopener} then performs the writes. Not thread-safe.
- */
+/// The read-only phase of crash recovery: scans all segments and decides which entries are valid
+/// (durability.md rules D-a to D-h).
+///
+/// A block is *proven* if a later header, a footer or the ballot file records it as durable. An
+/// invalid proven block is corruption and prevents startup. An invalid unproven block is a torn
+/// tail and is dropped. [LogReopener] then performs the writes. Not thread-safe.
 final class RecoveryScan {
   private final Disk disk;
   private final Path directory;
@@ -30,13 +28,13 @@ final class RecoveryScan {
   private final ScannedBlockHeaders seen = new ScannedBlockHeaders();
   private BlockReplayer replay;
 
-  /** The files scanned so far, valid or not. */
+  /// The files scanned so far, valid or not.
   private final List<Path> scannedFiles = new ArrayList<>();
 
-  /** Files that a snapshot covers but that have not been deleted yet, oldest first. */
+  /// Files that a snapshot covers but that have not been deleted yet, oldest first.
   private final List<Path> obsoleteFiles = new ArrayList<>();
 
-  /** Blocks up to this number may be missing, because a snapshot covers them. */
+  /// Blocks up to this number may be missing, because a snapshot covers them.
   private long lastObsoleteBlock;
 
   private final List<Segment> segments = new ArrayList<>();
@@ -53,7 +51,7 @@ final class RecoveryScan {
   private @Nullable Segment tail;
   private @Nullable SegmentScan tailScan;
 
-  /** Creates a scan; see {@link LogDirectory#read} for the parameters. */
+  /// Creates a scan; see [LogDirectory#read] for the parameters.
   RecoveryScan(
       Disk disk,
       Path directory,
@@ -73,12 +71,10 @@ final class RecoveryScan {
     this.highestNumber = usedBlock;
   }
 
-  /**
-   * Reads and verifies all segments.
-   *
-   * @param snapshotTerm the term of the newest snapshot's last entry
-   * @throws StorageException if the log is corrupt or incomplete
-   */
+  /// Reads and verifies all segments.
+  ///
+  /// @param snapshotTerm the term of the newest snapshot's last entry
+  /// @throws StorageException if the log is corrupt or incomplete
   void read(long ballotTerm, long snapshotTerm) throws IOException {
     try {
       scan(snapshotTerm);
@@ -104,7 +100,7 @@ final class RecoveryScan {
     }
   }
 
-  /** A missing file suggests a mistake that an operator can undo, so it must start no rebuild. */
+  /// A missing file suggests a mistake that an operator can undo, so it must start no rebuild.
   private boolean isSegmentMissing() throws IOException {
     for (LogCorruption corruption : corruptions) {
       if (!disk.exists(corruption.file())) {
@@ -115,9 +111,7 @@ final class RecoveryScan {
     return lastFooter != null && lastFooter.lastBlock() < proven;
   }
 
-  /**
-   * Reads all segments and returns the intact prefix. This scan cannot be used to reopen the log.
-   */
+  /// Reads all segments and returns the intact prefix. This scan cannot be used to reopen the log.
   RecoverableLog findIntactPrefix(long snapshotTerm) throws IOException {
     try {
       scan(snapshotTerm);
@@ -128,10 +122,8 @@ final class RecoveryScan {
     return seen.intactPrefix(replay, corruptions, highestTerm, hidesEnd());
   }
 
-  /**
-   * Returns whether the log may have had later blocks than the scan has seen. Damage that reaches
-   * the last visible block may also have erased the blocks after it (durability.md rule D-c).
-   */
+  /// Returns whether the log may have had later blocks than the scan has seen. Damage that reaches
+  /// the last visible block may also have erased the blocks after it (durability.md rule D-c).
   private boolean hidesEnd() {
     if (corruptions.isEmpty()) {
       return tornBytes > 0;
@@ -233,11 +225,9 @@ final class RecoveryScan {
     tornBytes = last && scan.footer() == null ? scan.tornBytes() : 0;
   }
 
-  /**
-   * Returns whether recovery can treat this segment as the start of the log, because a snapshot
-   * covers the missing or corrupt entries before it (durability.md rule D-i). This is normal after
-   * compaction or snapshot installation.
-   */
+  /// Returns whether recovery can treat this segment as the start of the log, because a snapshot
+  /// covers the missing or corrupt entries before it (durability.md rule D-i). This is normal after
+  /// compaction or snapshot installation.
   private boolean restartsAfterSnapshot(long number, SegmentHeader header) {
     return header.previous().index() > 0
         && header.previous().index()
@@ -257,11 +247,9 @@ final class RecoveryScan {
     replay = new BlockReplayer(new TermAndMembershipIndex(header.previous(), 0), fileCache);
   }
 
-  /**
-   * Handles a segment file without a valid header. The newest file counts as empty, because a crash
-   * may have interrupted its first write, unless one of its blocks records that data in it was
-   * fsynced. In any older file, the invalid header is corruption (durability.md rule F4).
-   */
+  /// Handles a segment file without a valid header. The newest file counts as empty, because a
+  /// crash may have interrupted its first write, unless one of its blocks records that data in it
+  /// was fsynced. In any older file, the invalid header is corruption (durability.md rule F4).
   private void readWithoutHeader(long number, SegmentScan scan, boolean last) throws IOException {
     scan.scanWithoutHeader(replay.appliedNumber());
     if (!last) {
@@ -288,10 +276,8 @@ final class RecoveryScan {
     }
   }
 
-  /**
-   * Checks a completed (sealed) segment file. It must have a footer, and be intact up to the last
-   * block that the footer names (durability.md rule D-a).
-   */
+  /// Checks a completed (sealed) segment file. It must have a footer, and be intact up to the last
+  /// block that the footer names (durability.md rule D-a).
   private void verifySealed(Segment segment, SegmentScan scan) throws StorageException {
     SegmentFooter footer = scan.footer();
     if (footer == null) {
@@ -334,11 +320,9 @@ final class RecoveryScan {
     }
   }
 
-  /**
-   * Decides what invalid data at the end of the log means. It is corruption if a later write
-   * recorded it as fsynced (durability.md rule D-a). Otherwise it is a write that a crash
-   * interrupted, and can be dropped (durability.md rule D-b).
-   */
+  /// Decides what invalid data at the end of the log means. It is corruption if a later write
+  /// recorded it as fsynced (durability.md rule D-a). Otherwise it is a write that a crash
+  /// interrupted, and can be dropped (durability.md rule D-b).
   private void classifyTail() throws IOException {
     SegmentScan scan = tailScan;
     long lastIntact = Math.max(lastObsoleteBlock, replay.lastNumber());
@@ -365,11 +349,9 @@ final class RecoveryScan {
         LogCorruption.OPEN_END);
   }
 
-  /**
-   * Throws if the log has an entry with a higher term than the stored current term. A node saves a
-   * term before it writes any entry of that term (durability.md rule O2), so the latest term and
-   * vote must have been lost (durability.md rule D-d).
-   */
+  /// Throws if the log has an entry with a higher term than the stored current term. A node saves a
+  /// term before it writes any entry of that term (durability.md rule O2), so the latest term and
+  /// vote must have been lost (durability.md rule D-d).
   private void requireNoTermAbove(long ballotTerm) throws StorageException {
     if (highestTerm > ballotTerm) {
       throw refused(
@@ -386,47 +368,43 @@ final class RecoveryScan {
     return replay;
   }
 
-  /** Returns whether the scan found any entry, including one not known to have been fsynced. */
+  /// Returns whether the scan found any entry, including one not known to have been fsynced.
   boolean hasEntries() {
     return replay.termIndex().last().index() > 0 || highestTerm > 0;
   }
 
-  /** Returns the segments that make up the log, oldest first. */
+  /// Returns the segments that make up the log, oldest first.
   List<Segment> segments() {
     return segments;
   }
 
-  /** Returns the files that a snapshot has made obsolete, oldest first. */
+  /// Returns the files that a snapshot has made obsolete, oldest first.
   List<Path> obsoleteFiles() {
     return obsoleteFiles;
   }
 
-  /** Returns the sequence number of the newest segment file. */
+  /// Returns the sequence number of the newest segment file.
   long tailNumber() {
     return tailNumber;
   }
 
-  /**
-   * Returns the newest segment if recovery must keep it and end it with a footer, which is the case
-   * if any of its blocks is known to be durable. Otherwise returns null.
-   */
+  /// Returns the newest segment if recovery must keep it and end it with a footer, which is the
+  /// case if any of its blocks is known to be durable. Otherwise returns null.
   @Nullable Segment tailToSeal() {
     return replay.lastAppliedIsIn(tail) ? tail : null;
   }
 
-  /** Returns the offset after the last file's intact blocks, where its footer belongs. */
+  /// Returns the offset after the last file's intact blocks, where its footer belongs.
   long tailEnd() {
     return tailScan == null ? 0 : tailScan.end();
   }
 
-  /**
-   * Returns the highest block number seen. Block numbers are never reused (durability.md rule F3).
-   */
+  /// Returns the highest block number seen. Block numbers are never reused (durability.md rule F3).
   long highestNumber() {
     return highestNumber;
   }
 
-  /** Returns the recovery findings for the operator. */
+  /// Returns the recovery findings for the operator.
   RecoveryReport report() {
     List<String> findings = new ArrayList<>();
     String name = "log/" + NextSegmentPreparer.name(tailNumber, NextSegmentPreparer.LOG);

@@ -10,17 +10,13 @@ import java.nio.file.Path;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Keeps segment files that compaction has freed, for reuse. Their disk blocks are already
- * allocated, so fsync is cheaper than in a new file, and the file system need not free them.
- * Recovery ignores the old content of a reused file, because each use tags its data with a new
- * random value, the epoch (durability.md rule F2). Startup deletes leftover files. Thread-safe.
- */
+/// Keeps segment files that compaction has freed, for reuse. Their disk blocks are already
+/// allocated, so fsync is cheaper than in a new file, and the file system need not free them.
+/// Recovery ignores the old content of a reused file, because each use tags its data with a new
+/// random value, the epoch (durability.md rule F2). Startup deletes leftover files. Thread-safe.
 final class RecycledSegmentPool {
-  /**
-   * The maximum number of files kept for reuse. One compaction frees about this many with default
-   * settings.
-   */
+  /// The maximum number of files kept for reuse. One compaction frees about this many with default
+  /// settings.
   private static final int MAX_FILES = 4;
 
   private static final GuardedLogger LOG = GuardedLogger.of(RecycledSegmentPool.class);
@@ -37,11 +33,9 @@ final class RecycledSegmentPool {
     this.failureLatch = failureLatch;
   }
 
-  /**
-   * Removes a segment file from the log, by renaming it for reuse or deleting it if the pool is
-   * full. The directory is fsynced before the file can be reused. May be retried after a failure,
-   * unless the fsync failed. Must not be called concurrently.
-   */
+  /// Removes a segment file from the log, by renaming it for reuse or deleting it if the pool is
+  /// full. The directory is fsynced before the file can be reused. May be retried after a failure,
+  /// unless the fsync failed. Must not be called concurrently.
   void retire(Segment segment) throws IOException {
     if (failureLatch.isSet()) {
       throw new StorageException(
@@ -78,14 +72,14 @@ final class RecycledSegmentPool {
     }
   }
 
-  /** Removes and returns a pooled file, or returns null if the pool is empty. */
+  /// Removes and returns a pooled file, or returns null if the pool is empty.
   @Nullable Path take() {
     synchronized (files) {
       return files.poll();
     }
   }
 
-  /** Deletes the pooled files to free disk space. */
+  /// Deletes the pooled files to free disk space.
   void deleteAll() {
     try {
       for (Path next = take(); next != null; next = take()) {

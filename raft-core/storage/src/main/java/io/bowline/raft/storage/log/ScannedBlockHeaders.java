@@ -4,22 +4,18 @@ import io.bowline.raft.protocol.LogShape;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Records the highest index and the overwrites found in all valid log block headers, including
- * those after a corrupt region. Offline recovery uses them to decide how much of a damaged log can
- * be trusted.
- */
+/// Records the highest index and the overwrites found in all valid log block headers, including
+/// those after a corrupt region. Offline recovery uses them to decide how much of a damaged log can
+/// be trusted.
 final class ScannedBlockHeaders {
-  /**
-   * The headers of blocks that replace earlier entries. The list is short, because such a block is
-   * written only when the log conflicts with a leader's.
-   */
+  /// The headers of blocks that replace earlier entries. The list is short, because such a block is
+  /// written only when the log conflicts with a leader's.
   private final List<BlockHeader> overwrites = new ArrayList<>();
 
   private long highestIndex;
   private long highestBlock;
 
-  /** The log's last index after that block. Any higher index was overwritten. */
+  /// The log's last index after that block. Any higher index was overwritten.
   private long end;
 
   void add(BlockHeader block) {
@@ -37,10 +33,8 @@ final class ScannedBlockHeaders {
     return highestBlock;
   }
 
-  /**
-   * Computes how much of the log, from its start, can still be trusted. All blocks before the first
-   * corruption must have been replayed.
-   */
+  /// Computes how much of the log, from its start, can still be trusted. All blocks before the
+  /// first corruption must have been replayed.
   RecoverableLog intactPrefix(
       BlockReplayer replay, List<LogCorruption> damages, long highestTerm, boolean hidesEnd) {
     LogShape shape = replay.termIndex().shape();

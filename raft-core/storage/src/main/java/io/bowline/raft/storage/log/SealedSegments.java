@@ -12,12 +12,10 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tracks the log's completed segment files, and removes them on compaction. The task that writes
- * the log (the log stage) decides which to drop, and a background task removes them because that is
- * slow. Files are removed oldest first, each durably before the next, so a crash never leaves a
- * gap.
- */
+/// Tracks the log's completed segment files, and removes them on compaction. The task that writes
+/// the log (the log stage) decides which to drop, and a background task removes them because that
+/// is slow. Files are removed oldest first, each durably before the next, so a crash never leaves a
+/// gap.
 final class SealedSegments {
   private static final GuardedLogger LOG = GuardedLogger.of(SealedSegments.class);
 
@@ -26,10 +24,8 @@ final class SealedSegments {
   private final SparseLogIndex index;
   private final SegmentFileCache files;
 
-  /**
-   * The completed segment files that are still part of the log, oldest first. Changed only by the
-   * task that writes the log.
-   */
+  /// The completed segment files that are still part of the log, oldest first. Changed only by the
+  /// task that writes the log.
   private final Deque<Segment> kept;
 
   private final Queue<Segment> pendingRemoval = new ConcurrentLinkedQueue<>();
@@ -52,7 +48,7 @@ final class SealedSegments {
     addedBytes = found.stream().mapToLong(Segment::bytes).sum();
   }
 
-  /** Returns the size on disk, including segments that await removal. Callable from any thread. */
+  /// Returns the size on disk, including segments that await removal. Callable from any thread.
   long bytes() {
     return addedBytes - removedBytes;
   }
@@ -63,15 +59,13 @@ final class SealedSegments {
     addedBytes = sum;
   }
 
-  /** Returns the retained segments, oldest first. Callable from any thread. */
+  /// Returns the retained segments, oldest first. Callable from any thread.
   List<Segment> all() {
     return List.copyOf(kept);
   }
 
-  /**
-   * Returns the lowest index for which {@link #compact} drops the segment. An older segment can end
-   * at a higher index if entries were overwritten. Callable from any thread.
-   */
+  /// Returns the lowest index for which [#compact] drops the segment. An older segment can end at a
+  /// higher index if entries were overwritten. Callable from any thread.
   long indexToDrop(Segment segment) {
     return kept.stream()
         .filter(older -> older.header().number() < segment.header().number())
@@ -79,19 +73,17 @@ final class SealedSegments {
         .reduce(segment.lastIndex(), Math::max);
   }
 
-  /** Returns the oldest retained segment, or null. */
+  /// Returns the oldest retained segment, or null.
   @Nullable Segment oldest() {
     return kept.peekFirst();
   }
 
-  /**
-   * Drops the oldest segments whose entries are all at or below {@code upTo}. A segment is dropped
-   * only if its successor's header is durable, because recovery reads the start of the log from it
-   * (durability.md rule D-i).
-   *
-   * @param open the active segment
-   * @param isProven whether the active segment contains a durable block
-   */
+  /// Drops the oldest segments whose entries are all at or below `upTo`. A segment is dropped only
+  /// if its successor's header is durable, because recovery reads the start of the log from it
+  /// (durability.md rule D-i).
+  ///
+  /// @param open the active segment
+  /// @param isProven whether the active segment contains a durable block
   void compact(long upTo, Segment open, boolean isProven) {
     while (!kept.isEmpty()) {
       Segment next = kept.size() > 1 ? kept.stream().skip(1).iterator().next() : open;
@@ -111,7 +103,7 @@ final class SealedSegments {
     pendingRemoval.add(segment);
   }
 
-  /** Removes all sealed segments before returning. */
+  /// Removes all sealed segments before returning.
   void removeAll() throws IOException {
     while (!kept.isEmpty()) {
       dropOldest();
@@ -122,10 +114,8 @@ final class SealedSegments {
     cleanupListener.accept(null);
   }
 
-  /**
-   * Removes the compacted segment files in the background. Each file gets its own task, so that
-   * other background tasks can run in between.
-   */
+  /// Removes the compacted segment files in the background. Each file gets its own task, so that
+  /// other background tasks can run in between.
   private void removeInBackground() {
     if (pendingRemoval.isEmpty()) {
       return;
@@ -148,10 +138,8 @@ final class SealedSegments {
     }
   }
 
-  /**
-   * Removes one queued segment; returns false if there is nothing to do. After a failure it stays
-   * queued.
-   */
+  /// Removes one queued segment; returns false if there is nothing to do. After a failure it stays
+  /// queued.
   private synchronized boolean removeOne() throws IOException {
     Segment segment = pendingRemoval.peek();
     if (segment == null || closed) {
@@ -164,7 +152,7 @@ final class SealedSegments {
     return true;
   }
 
-  /** Stops removing files, because another process may take over the directory. */
+  /// Stops removing files, because another process may take over the directory.
   synchronized void close() {
     closed = true;
   }

@@ -2,9 +2,9 @@ package io.bowline.raft.storage.log;
 
 import java.nio.file.Path;
 
-/** A log file with a valid header. */
+/// A log file with a valid header.
 final class Segment {
-  /** The {@link io.bowline.raft.protocol.Frame#fingerprint} of all entries before {@code end}. */
+  /// The [io.bowline.raft.protocol.Frame#fingerprint] of all entries before `end`.
   record Contents(long end, int fingerprint) {}
 
   private final Path path;
@@ -31,9 +31,7 @@ final class Segment {
     return header;
   }
 
-  /**
-   * Returns the file size in bytes. It is known only after the log has finished writing this file.
-   */
+  /// Returns the file size in bytes. It is known only after the log has finished writing this file.
   long bytes() {
     return bytes;
   }
@@ -42,7 +40,7 @@ final class Segment {
     bytes = fileBytes;
   }
 
-  /** Rounds an offset up to the next block boundary. */
+  /// Rounds an offset up to the next block boundary.
   static long align(long offset, int alignment) {
     return (offset + alignment - 1) & -alignment;
   }
@@ -59,7 +57,7 @@ final class Segment {
     return "log/" + path.getFileName();
   }
 
-  /** Returns how many bytes of the active segment have been fsynced. */
+  /// Returns how many bytes of the active segment have been fsynced.
   long durableBytes() {
     return durableBytes;
   }
@@ -72,13 +70,13 @@ final class Segment {
     return contents;
   }
 
-  /** Accounts for the next block, which ends at the aligned offset {@code end}. */
+  /// Accounts for the next block, which ends at the aligned offset `end`.
   void addBlock(long end, int fingerprint) {
     Contents before = contents;
     contents = new Contents(end, before.fingerprint() + fingerprint);
   }
 
-  /** Records that the footer is durable, and that {@code next} continues the log. */
+  /// Records that the footer is durable, and that `next` continues the log.
   void setSuccessor(SegmentHeader next) {
     lastIndex = next.previous().index();
   }
@@ -87,12 +85,12 @@ final class Segment {
     return lastIndex >= 0;
   }
 
-  /** Returns the log's last index when this segment was sealed, or -1 if it has no footer. */
+  /// Returns the log's last index when this segment was sealed, or -1 if it has no footer.
   long lastIndex() {
     return lastIndex;
   }
 
-  /** Returns whether the segment has left the log, so that its file may be deleted or reused. */
+  /// Returns whether the segment has left the log, so that its file may be deleted or reused.
   boolean isDropped() {
     return dropped;
   }

@@ -11,20 +11,18 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.zip.CRC32C;
 
-/**
- * Verifies one segment of an open log, including overwritten entries. A corrupt segment is sealed
- * if it is still active, and is then removed by compaction.
- *
- * <p>The stored checksums accept intact entries of the same indexes and sizes from another file.
- * The check therefore also compares the segment's fingerprint with the one in memory.
- */
+/// Verifies one segment of an open log, including overwritten entries. A corrupt segment is sealed
+/// if it is still active, and is then removed by compaction.
+///
+/// The stored checksums accept intact entries of the same indexes and sizes from another file. The
+/// check therefore also compares the segment's fingerprint with the one in memory.
 final class SegmentCheck implements StoredFile {
   private final Disk disk;
   private final Segment segment;
   private final SealedSegments sealed;
   private final Segment.Contents expected;
 
-  /** The part of the file that the successful steps so far have read. */
+  /// The part of the file that the successful steps so far have read.
   private Segment.Contents found = new Segment.Contents(0, 0);
 
   private boolean hasForeignEntries;
@@ -116,11 +114,9 @@ final class SegmentCheck implements StoredFile {
     }
   }
 
-  /**
-   * Returns whether everything up to the footer's last block is intact. Crash recovery leaves
-   * blocks after that one, which it copied to the next segment and which may never have reached the
-   * disk.
-   */
+  /// Returns whether everything up to the footer's last block is intact. Crash recovery leaves
+  /// blocks after that one, which it copied to the next segment and which may never have reached
+  /// the disk.
   private boolean passesRecovery() throws IOException {
     try (DiskFile file = disk.open(path())) {
       SegmentScan scan = new SegmentScan(path(), file, new ScannedBlockHeaders(), false);

@@ -11,19 +11,15 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/**
- * An LRU cache of segment files open for reading, which bounds the number of file descriptors.
- * Files are reference-counted and never closed during a read. The log writer has its own channel,
- * so interrupting a reader cannot affect it. Thread-safe.
- */
+/// An LRU cache of segment files open for reading, which bounds the number of file descriptors.
+/// Files are reference-counted and never closed during a read. The log writer has its own channel,
+/// so interrupting a reader cannot affect it. Thread-safe.
 final class SegmentFileCache {
-  /**
-   * The maximum number of files kept open. It is exceeded only while all cached files are being
-   * read, so that none can be closed.
-   */
+  /// The maximum number of files kept open. It is exceeded only while all cached files are being
+  /// read, so that none can be closed.
   static final int MAX_OPEN_FILES = 16;
 
-  /** The number of consecutive interrupted reads without progress after which a read fails. */
+  /// The number of consecutive interrupted reads without progress after which a read fails.
   private static final int MAX_ATTEMPTS = 100;
 
   private static final int MIN_READ_BYTES = 4 << 10;
@@ -48,10 +44,8 @@ final class SegmentFileCache {
     this.disk = disk;
   }
 
-  /**
-   * Reads until the buffer is full or the file ends. If an interrupt closes the channel, reopens
-   * the file and continues with smaller reads, which are more likely to finish between interrupts.
-   */
+  /// Reads until the buffer is full or the file ends. If an interrupt closes the channel, reopens
+  /// the file and continues with smaller reads, which are more likely to finish between interrupts.
   void read(Path path, ByteBuffer target, long position) throws IOException {
     int start = target.position();
     int end = target.limit();
@@ -118,7 +112,7 @@ final class SegmentFileCache {
     }
   }
 
-  /** Evicts a file, and closes it once its current readers have finished. */
+  /// Evicts a file, and closes it once its current readers have finished.
   synchronized void evict(Path path) throws IOException {
     CachedFile cached = open.remove(path);
     if (cached != null) {
@@ -129,7 +123,7 @@ final class SegmentFileCache {
     }
   }
 
-  /** Closes idle files. A file in use is closed by its last reader. */
+  /// Closes idle files. A file in use is closed by its last reader.
   synchronized void close() throws IOException {
     closed = true;
     for (CachedFile each : open.values()) {

@@ -6,19 +6,17 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The record that seals a segment. It is durable before the next segment is renamed into place
- * (durability.md rule F4).
- *
- * @param offset the footer's offset in its file
- * @param lastBlock the number of the last valid block, or the first block number minus one if there
- *     is none. Later blocks in the file were copied to the next segment and are ignored
- *     (durability.md rule D-h)
- * @param last the log's last entry when the segment was sealed
- * @param blocks the number of blocks
- * @param entries the number of entries in those blocks
- * @param headersCrc CRC32C of the concatenated block headers
- */
+/// The record that seals a segment. It is durable before the next segment is renamed into place
+/// (durability.md rule F4).
+///
+/// @param offset the footer's offset in its file
+/// @param lastBlock the number of the last valid block, or the first block number minus one if
+///   there is none. Later blocks in the file were copied to the next segment and are ignored
+///   (durability.md rule D-h)
+/// @param last the log's last entry when the segment was sealed
+/// @param blocks the number of blocks
+/// @param entries the number of entries in those blocks
+/// @param headersCrc CRC32C of the concatenated block headers
 record SegmentFooter(
     long epoch,
     long offset,
@@ -48,10 +46,7 @@ record SegmentFooter(
     }
   }
 
-  /**
-   * Decodes the footer at {@code at}; returns {@code null} if it is corrupt or was written for
-   * another offset.
-   */
+  /// Decodes the footer at `at`; returns `null` if it is corrupt or was written for another offset.
   static @Nullable SegmentFooter decode(ByteBuffer in, int at, long offset, CRC32C crc) {
     if (in.limit() - at < CRC + 4
         || in.getInt(at) != MAGIC

@@ -12,18 +12,16 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The first 512 bytes of a log file (durability.md rule F1).
- *
- * @param number the segment number, as in the file name
- * @param alignment the block alignment in bytes, and the offset of the first block
- * @param epoch a random value that distinguishes this segment's blocks from stale ones in a reused
- *     file
- * @param firstBlock the number of the first block; numbers may skip between segments (durability.md
- *     rule F3)
- * @param first the log's next index when the segment was created
- * @param previous the log's last entry when the segment was created
- */
+/// The first 512 bytes of a log file (durability.md rule F1).
+///
+/// @param number the segment number, as in the file name
+/// @param alignment the block alignment in bytes, and the offset of the first block
+/// @param epoch a random value that distinguishes this segment's blocks from stale ones in a reused
+///   file
+/// @param firstBlock the number of the first block; numbers may skip between segments
+///   (durability.md rule F3)
+/// @param first the log's next index when the segment was created
+/// @param previous the log's last entry when the segment was created
 record SegmentHeader(
     ClusterId cluster,
     GroupId group,
@@ -38,10 +36,8 @@ record SegmentHeader(
   static final int BYTES = 512;
   static final int VERSION = 1;
 
-  /**
-   * The oldest file format version that a node opens. Never raise it, because files written by
-   * earlier releases must stay readable.
-   */
+  /// The oldest file format version that a node opens. Never raise it, because files written by
+  /// earlier releases must stay readable.
   private static final int MIN_VERSION = 1;
 
   // The magic number is ASCII "BOWLLOG1", read as little-endian.
@@ -50,7 +46,7 @@ record SegmentHeader(
   private static final int NAMES_OFFSET = 80;
   private static final int CRC = BYTES - 4;
 
-  /** Returns the header for the next segment. */
+  /// Returns the header for the next segment.
   SegmentHeader successor(long newEpoch, long block, long index, EntryId last) {
     return new SegmentHeader(
         cluster, group, node, incarnation, number + 1, alignment, newEpoch, block, index, last);
@@ -68,7 +64,7 @@ record SegmentHeader(
     return out.position(0);
   }
 
-  /** Decodes the header at the start of the buffer; returns {@code null} if it is corrupt. */
+  /// Decodes the header at the start of the buffer; returns `null` if it is corrupt.
   static @Nullable SegmentHeader decode(ByteBuffer in) throws StorageException {
     if (in.limit() < BYTES
         || in.getLong(0) != MAGIC

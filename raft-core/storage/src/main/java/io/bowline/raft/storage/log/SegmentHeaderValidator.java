@@ -7,9 +7,9 @@ import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.StorageOptions;
 import java.nio.file.Path;
 
-/** Checks that a segment header matches its file name, its directory and the preceding segment. */
+/// Checks that a segment header matches its file name, its directory and the preceding segment.
 record SegmentHeaderValidator(Path path, SegmentHeader header) {
-  /** Rejects a segment that was renamed or belongs to another replica. */
+  /// Rejects a segment that was renamed or belongs to another replica.
   void requireOwner(long number, Identity identity) throws StorageException {
     if (header.number() != number) {
       throw refused(
@@ -32,7 +32,7 @@ record SegmentHeaderValidator(Path path, SegmentHeader header) {
     }
   }
 
-  /** Requires the segment to start where the preceding log ends. */
+  /// Requires the segment to start where the preceding log ends.
   void requireContiguous(BlockReplayer before) throws StorageException {
     TermAndMembershipIndex outline = before.termIndex();
     if (!header.previous().equals(outline.last())

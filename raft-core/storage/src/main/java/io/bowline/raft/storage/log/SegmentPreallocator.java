@@ -6,30 +6,22 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.locks.ReentrantLock;
 
-/**
- * Preallocates a segment by writing zeros ahead of the log (durability.md rule F4). An fsync then
- * needs no block allocation, which halves the cost of an append.
- *
- * <p>Thread-safe. Entries are written only below {@link #allocatedEnd}, and zeros only above it.
- * This class never fsyncs, because the kernel reports a write-back error only once and the log
- * writer must see it (durability.md rule D-e).
- */
+/// Preallocates a segment by writing zeros ahead of the log (durability.md rule F4). An fsync then
+/// needs no block allocation, which halves the cost of an append.
+///
+/// Thread-safe. Entries are written only below [#allocatedEnd], and zeros only above it. This class
+/// never fsyncs, because the kernel reports a write-back error only once and the log writer must
+/// see it (durability.md rule D-e).
 final class SegmentPreallocator {
-  /**
-   * The number of bytes by which the file is first extended with zeros. Each later extension
-   * doubles, up to a maximum.
-   */
+  /// The number of bytes by which the file is first extended with zeros. Each later extension
+  /// doubles, up to a maximum.
   static final long FIRST_STEP = 64 << 10;
 
-  /**
-   * The maximum number of zero bytes preallocated at a time. The log's next fsync also flushes
-   * these zeros, so a larger amount would delay an append.
-   */
+  /// The maximum number of zero bytes preallocated at a time. The log's next fsync also flushes
+  /// these zeros, so a larger amount would delay an append.
   private static final long MAX_STEP = 256 << 10;
 
-  /**
-   * Free space that a large write must leave, because other writers may use the disk concurrently.
-   */
+  /// Free space that a large write must leave, because other writers may use the disk concurrently.
   private static final long MIN_FREE_BYTES = 16 << 20;
 
   private static final long SMALL_WRITE_BYTES = 16 << 10;
@@ -43,14 +35,12 @@ final class SegmentPreallocator {
   private volatile boolean closed;
   private volatile long step;
 
-  /**
-   * The end offset of the range reserved for a large write in progress, or 0 if there is none. Such
-   * a write extends the file itself, so the range is not filled with zeros. Owned by the log
-   * writer.
-   */
+  /// The end offset of the range reserved for a large write in progress, or 0 if there is none.
+  /// Such a write extends the file itself, so the range is not filled with zeros. Owned by the log
+  /// writer.
   private long reservedEnd;
 
-  /** Creates a preallocator for a file that is already written up to {@code allocatedEnd}. */
+  /// Creates a preallocator for a file that is already written up to `allocatedEnd`.
   SegmentPreallocator(DiskFile file, long allocatedEnd, long step) {
     this.file = file;
     this.unit = file.writeUnit();
@@ -58,35 +48,31 @@ final class SegmentPreallocator {
     this.step = step;
   }
 
-  /** Returns the offset below which the log may write. */
+  /// Returns the offset below which the log may write.
   long allocatedEnd() {
     return allocatedEnd;
   }
 
-  /** Returns the size of the latest preallocation step in bytes. */
+  /// Returns the size of the latest preallocation step in bytes.
   long step() {
     return step;
   }
 
-  /**
-   * Returns whether more space should be preallocated, because less than half of the latest
-   * extension remains after {@code position}.
-   */
+  /// Returns whether more space should be preallocated, because less than half of the latest
+  /// extension remains after `position`.
   boolean isRunningLow(long position) {
     return allocatedEnd - position < step / 2;
   }
 
-  /** Extends the file with the next run of zeros, but not beyond offset {@code limit}. */
+  /// Extends the file with the next run of zeros, but not beyond offset `limit`.
   void allocateNextStep(long limit) throws IOException {
     long next = Math.min(2 * step, MAX_STEP);
     allocateTo(Math.min(allocatedEnd + next, Math.max(limit, allocatedEnd)));
     step = next;
   }
 
-  /**
-   * Reserves space for a large write up to {@code end}. If the file can be extended cheaply, only
-   * checks free space; otherwise writes zeros.
-   */
+  /// Reserves space for a large write up to `end`. If the file can be extended cheaply, only checks
+  /// free space; otherwise writes zeros.
   void reserveForLargeWrite(long end) throws IOException {
     long freeBytes = allocatedEnd < end ? file.roomToGrow() : -1;
     // A small write may use the margin. Otherwise it would keep out a new leader's first entry.
@@ -114,7 +100,7 @@ final class SegmentPreallocator {
     }
   }
 
-  /** Releases the reserved space after {@code end}, which the large write left unwritten. */
+  /// Releases the reserved space after `end`, which the large write left unwritten.
   void releaseUnused(long end) {
     if (reservedEnd == 0) {
       return;
@@ -134,10 +120,8 @@ final class SegmentPreallocator {
     return end + unit - 1 & -unit;
   }
 
-  /**
-   * Writes zeros up to at least the given offset. A failure here affects no entry (durability.md
-   * rule D-e).
-   */
+  /// Writes zeros up to at least the given offset. A failure here affects no entry (durability.md
+  /// rule D-e).
   void allocateTo(long minEnd) throws IOException {
     long end = alignUp(minEnd);
     while (allocatedEnd < end && !closed) {
@@ -156,7 +140,7 @@ final class SegmentPreallocator {
     }
   }
 
-  /** Stops all further preallocation. */
+  /// Stops all further preallocation.
   void close() {
     lock.lock();
     try {

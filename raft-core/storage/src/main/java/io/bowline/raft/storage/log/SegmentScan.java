@@ -10,12 +10,10 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads one log segment file sequentially, and passes the blocks before the first invalid byte to a
- * callback. Beyond that byte, it searches every aligned offset for block headers, because they
- * record which earlier blocks had been fsynced (durability.md rule F3) and show which are lost. It
- * writes nothing; {@link RecoveryScan} interprets the result.
- */
+/// Reads one log segment file sequentially, and passes the blocks before the first invalid byte to
+/// a callback. Beyond that byte, it searches every aligned offset for block headers, because they
+/// record which earlier blocks had been fsynced (durability.md rule F3) and show which are lost. It
+/// writes nothing; [RecoveryScan] interprets the result.
 final class SegmentScan {
   private final Path path;
   private final FileReadWindow window;
@@ -34,10 +32,10 @@ final class SegmentScan {
   private long blocks;
   private long entries;
 
-  /** The highest end offset that a valid block header of this segment states. */
+  /// The highest end offset that a valid block header of this segment states.
   private long writtenEnd;
 
-  /** Receives the intact blocks in order. */
+  /// Receives the intact blocks in order.
   interface Sink {
     void accept(IntactBlock block) throws StorageException;
   }
@@ -46,10 +44,8 @@ final class SegmentScan {
     this(path, file, seen, true);
   }
 
-  /**
-   * Creates a scan whose last argument says whether to decode membership entries. Pass false for a
-   * {@link LegacyLog}, where they have a different layout.
-   */
+  /// Creates a scan whose last argument says whether to decode membership entries. Pass false for a
+  /// [LegacyLog], where they have a different layout.
   SegmentScan(Path path, DiskFile file, ScannedBlockHeaders seen, boolean decodeMemberships)
       throws IOException {
     this.decodeMemberships = decodeMemberships;
@@ -58,7 +54,7 @@ final class SegmentScan {
     this.window = new FileReadWindow(file);
   }
 
-  /** Returns the segment file's header, or null if it is corrupt. */
+  /// Returns the segment file's header, or null if it is corrupt.
   @Nullable SegmentHeader header() throws IOException {
     if (!window.load(0, SegmentHeader.BYTES)) {
       return null;
@@ -70,7 +66,7 @@ final class SegmentScan {
     }
   }
 
-  /** Reads all blocks; {@code previous} is the block before the segment's first one. */
+  /// Reads all blocks; `previous` is the block before the segment's first one.
   void scan(SegmentHeader header, @Nullable BlockHeader previous, Sink sink) throws IOException {
     lastHeader = previous;
     end = header.alignment();
@@ -104,20 +100,16 @@ final class SegmentScan {
     collectEvidence(offset, header);
   }
 
-  /**
-   * Searches the rest of the file, after the footer, for block headers left by an interrupted
-   * write. Their sequence numbers are recorded so that new blocks never reuse them (durability.md
-   * rule F3).
-   */
+  /// Searches the rest of the file, after the footer, for block headers left by an interrupted
+  /// write. Their sequence numbers are recorded so that new blocks never reuse them (durability.md
+  /// rule F3).
   private void collectEvidence(long from, SegmentHeader header) throws IOException {
     for (long offset = from; offset < window.size(); offset += header.alignment()) {
       blockAt(offset, header.epoch());
     }
   }
 
-  /**
-   * Collects block numbers and terms from a file without a valid header (durability.md rule F4).
-   */
+  /// Collects block numbers and terms from a file without a valid header (durability.md rule F4).
   void scanWithoutHeader(long numbersAbove) throws IOException {
     for (long offset = 0; offset < window.size(); offset += SegmentHeader.BYTES) {
       BlockHeader block = window.load(offset, BlockHeader.HEADER_BYTES) ? decode(offset) : null;
@@ -161,10 +153,8 @@ final class SegmentScan {
     }
   }
 
-  /**
-   * Records a valid block header. The header states which earlier blocks had been fsynced, and that
-   * remains true even if this block's entries are corrupt.
-   */
+  /// Records a valid block header. The header states which earlier blocks had been fsynced, and
+  /// that remains true even if this block's entries are corrupt.
   private void recordHeader(BlockHeader block) {
     seen.add(block);
     writtenEnd = Math.max(writtenEnd, block.end());
@@ -183,10 +173,8 @@ final class SegmentScan {
         FaultyIndexRanges.last(next));
   }
 
-  /**
-   * Verifies a block's entries and returns whether they are intact. Passes the block to {@code
-   * sink} if no corruption has been found in the file so far.
-   */
+  /// Verifies a block's entries and returns whether they are intact. Passes the block to `sink` if
+  /// no corruption has been found in the file so far.
   private boolean readFrames(BlockHeader block, Sink sink) throws IOException {
     if (!window.load(block.offset(), (long) BlockHeader.HEADER_BYTES + block.byteLength())) {
       corruptions.add(
@@ -212,9 +200,7 @@ final class SegmentScan {
     return frames.corruptions().isEmpty();
   }
 
-  /**
-   * Returns the invalid regions in file order, including any torn tail (durability.md rule D-b).
-   */
+  /// Returns the invalid regions in file order, including any torn tail (durability.md rule D-b).
   List<LogCorruption> corruptions() {
     return corruptions;
   }
@@ -223,17 +209,17 @@ final class SegmentScan {
     return footer;
   }
 
-  /** The newest valid block header. */
+  /// The newest valid block header.
   @Nullable BlockHeader lastBlock() {
     return lastHeader;
   }
 
-  /** Returns the highest block number seen (durability.md rule F3). */
+  /// Returns the highest block number seen (durability.md rule F3).
   long highestNumber() {
     return highestNumber;
   }
 
-  /** Returns the highest block number that this file records as durable. */
+  /// Returns the highest block number that this file records as durable.
   long provenBlock() {
     return provenBlock;
   }
@@ -242,7 +228,7 @@ final class SegmentScan {
     return highestTerm;
   }
 
-  /** Returns the offset at which the intact prefix of the file ends. */
+  /// Returns the offset at which the intact prefix of the file ends.
   long end() {
     return end;
   }
@@ -255,10 +241,8 @@ final class SegmentScan {
     return window.size();
   }
 
-  /**
-   * Returns how many bytes an interrupted write left after {@link #end}. Only blocks whose header
-   * survives count, because any other bytes may be left from an earlier use of the file.
-   */
+  /// Returns how many bytes an interrupted write left after [#end]. Only blocks whose header
+  /// survives count, because any other bytes may be left from an earlier use of the file.
   long tornBytes() {
     return Math.max(0, Math.min(writtenEnd, window.size()) - end);
   }

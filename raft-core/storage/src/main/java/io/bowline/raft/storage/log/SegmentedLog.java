@@ -24,13 +24,11 @@ import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The open write-ahead log of one group. Each append is a group commit: all its entries share one
- * fsync. File space and the next segment are preallocated in the background, so a write rarely
- * waits for allocation, at the cost of some extra disk space.
- *
- * <p>The log stage performs one write at a time. {@link #read} may run concurrently.
- */
+/// The open write-ahead log of one group. Each append is a group commit: all its entries share one
+/// fsync. File space and the next segment are preallocated in the background, so a write rarely
+/// waits for allocation, at the cost of some extra disk space.
+///
+/// The log stage performs one write at a time. [#read] may run concurrently.
 public final class SegmentedLog {
 
   private final Disk disk;
@@ -60,12 +58,12 @@ public final class SegmentedLog {
 
   private volatile long openBytes;
 
-  /** A write that the caller follows with an fsync. */
+  /// A write that the caller follows with an fsync.
   private interface Write {
     void run() throws IOException;
   }
 
-  /** A write that is waiting for disk space. */
+  /// A write that is waiting for disk space.
   private record BlockedWrite(Runnable retry, Completion done) {}
 
   SegmentedLog(
@@ -105,29 +103,27 @@ public final class SegmentedLog {
     return Stream.concat(sealed.all().stream(), Stream.of(writer.segment())).toList();
   }
 
-  /** Lists the segment files for the scrubber. Callable from any thread. */
+  /// Lists the segment files for the scrubber. Callable from any thread.
   public List<StoredFile> storedFiles() {
     return segments().stream()
         .<StoredFile>map(segment -> new SegmentCheck(disk, segment, sealed))
         .toList();
   }
 
-  /**
-   * Returns whether the active segment is corrupt, and must be sealed so that compaction can drop
-   * it. A log without entries has to wait, because recovery accepts a missing segment only if a
-   * snapshot covers it.
-   */
+  /// Returns whether the active segment is corrupt, and must be sealed so that compaction can drop
+  /// it. A log without entries has to wait, because recovery accepts a missing segment only if a
+  /// snapshot covers it.
   private boolean mustSealEarly() {
     return writer.segment().isCorrupt() && termIndex.last().index() > 0;
   }
 
-  /** Compaction drops a corrupt segment only after a later segment has received a block. */
+  /// Compaction drops a corrupt segment only after a later segment has received a block.
   private boolean repairNeedsWrite() {
     return mustSealEarly()
         || (writer.isEmpty() && sealed.all().stream().anyMatch(Segment::isCorrupt));
   }
 
-  /** Returns the size on disk, excluding preallocated space. Callable from any thread. */
+  /// Returns the size on disk, excluding preallocated space. Callable from any thread.
   public long bytes() {
     return sealed.bytes() + openBytes;
   }
@@ -138,22 +134,22 @@ public final class SegmentedLog {
     openBytes = 0;
   }
 
-  /** Returns the reserve of the data directory that contains this log. */
+  /// Returns the reserve of the data directory that contains this log.
   public DiskReserve reserve() {
     return reserve;
   }
 
-  /** Sets the listener for the start and end of a disk space shortage. */
+  /// Sets the listener for the start and end of a disk space shortage.
   public void setFreeSpaceListener(DiskSpaceListener listener) {
     freeSpace.setListener(listener);
   }
 
-  /** Sets the listener for each removal of a compacted file. It receives the error, or null. */
+  /// Sets the listener for each removal of a compacted file. It receives the error, or null.
   public void setCleanupListener(Consumer<@Nullable String> listener) {
     sealed.cleanupListener = listener;
   }
 
-  /** Writes and fsyncs the batches as one group commit. */
+  /// Writes and fsyncs the batches as one group commit.
   public void append(List<EntryBatch> batches, long commitIndex, Completion done) {
     if (failureLatch.rejectIfSet(done)) {
       return;
@@ -171,12 +167,11 @@ public final class SegmentedLog {
     startWrite(bytes, () -> writer.write(batches), done);
   }
 
-  /**
-   * Writes an empty block whose header records that all earlier entries were fsynced, unless the
-   * log already ends with one. If those entries are later corrupted, recovery then reports an error
-   * instead of dropping them as an interrupted write (durability.md rule D-c). The block also
-   * records the commit index. A newer commit index alone is written only if that needs no waiting.
-   */
+  /// Writes an empty block whose header records that all earlier entries were fsynced, unless the
+  /// log already ends with one. If those entries are later corrupted, recovery then reports an
+  /// error instead of dropping them as an interrupted write (durability.md rule D-c). The block
+  /// also records the commit index. A newer commit index alone is written only if that needs no
+  /// waiting.
   public void idle(long commitIndex, Completion done) {
     if (failureLatch.rejectIfSet(done)) {
       return;
@@ -233,11 +228,8 @@ public final class SegmentedLog {
     writeAndFsync(write, done);
   }
 
-  /**
-   * Performs a repeatable step of the current write. If disk space is short even with the reserve,
-   * or file descriptors are, {@link #retryAllocation} repeats the step. Any other error fails the
-   * log.
-   */
+  /// Performs a repeatable step of the current write. If disk space is short even with the reserve,
+  /// or file descriptors are, [#retryAllocation] repeats the step. Any other error fails the log.
   public void runOrWait(Completion.Action step, Completion done) {
     if (failureLatch.rejectIfSet(done)) {
       return;
@@ -251,7 +243,7 @@ public final class SegmentedLog {
     done.completed(null);
   }
 
-  /** Handles the failure of a step that has left the log intact (durability.md rule D-e). */
+  /// Handles the failure of a step that has left the log intact (durability.md rule D-e).
   private void retryLaterOrFail(IOException error, Runnable retry, Completion done) {
     if (!StorageException.isRetryable(error)) {
       done.completed(failureLatch.record(error));
@@ -288,10 +280,8 @@ public final class SegmentedLog {
         });
   }
 
-  /**
-   * Seals the active segment and starts the next. The footer must be durable before the next file
-   * is renamed into place (durability.md rule F4).
-   */
+  /// Seals the active segment and starts the next. The footer must be durable before the next file
+  /// is renamed into place (durability.md rule F4).
   private void seal(Completion done) {
     try {
       writer.writeFooter();
@@ -334,9 +324,7 @@ public final class SegmentedLog {
     }
   }
 
-  /**
-   * Renames a segment into place. May be repeated if the directory could not be opened for fsync.
-   */
+  /// Renames a segment into place. May be repeated if the directory could not be opened for fsync.
   private void publish(Path prepared, Path segment) throws IOException {
     if (!disk.exists(segment) || disk.exists(prepared)) {
       disk.rename(prepared, segment);
@@ -344,7 +332,7 @@ public final class SegmentedLog {
     disk.syncDirectory(directory);
   }
 
-  /** Removes the oldest segments whose entries are all at or below {@code upTo}. */
+  /// Removes the oldest segments whose entries are all at or below `upTo`.
   public void compact(long upTo) {
     if (!failureLatch.isSet()) {
       sealed.compact(upTo, writer.segment(), !writer.isEmpty() && !isFsyncPending);
@@ -352,30 +340,28 @@ public final class SegmentedLog {
     }
   }
 
-  /** Returns the index just before the first retained entry. */
+  /// Returns the index just before the first retained entry.
   public long baseIndex() {
     Segment oldest = sealed.oldest();
     SegmentHeader first = (oldest == null ? writer.segment() : oldest).header();
     return Math.max(termIndex.before().index(), first.previous().index());
   }
 
-  /** Returns whether the log contains this index with this term, or has been compacted past it. */
+  /// Returns whether the log contains this index with this term, or has been compacted past it.
   public boolean contains(EntryId entry) {
     return termIndex.last().index() >= entry.index()
         && (entry.index() < termIndex.before().index()
             || termIndex.termAt(entry.index()) == entry.term());
   }
 
-  /**
-   * Discards all entries and restarts the log after a snapshot's last entry (durability.md rule
-   * D-i). The new segment is durable before the old ones are removed, so any crash leaves a valid
-   * log.
-   */
+  /// Discards all entries and restarts the log after a snapshot's last entry (durability.md rule
+  /// D-i). The new segment is durable before the old ones are removed, so any crash leaves a valid
+  /// log.
   public void resetAfter(EntryId last, long time) throws IOException {
     beginReset(last, time).run();
   }
 
-  /** Like {@link #resetAfter(EntryId, long)}, but waits for disk space and file descriptors. */
+  /// Like [#resetAfter(EntryId, long)], but waits for disk space and file descriptors.
   public void resetAfter(EntryId last, long time, Completion done) {
     runOrWait(
         () -> nextSegment.prepare(nextNumber(), SegmentPreallocator.FIRST_STEP),
@@ -392,9 +378,7 @@ public final class SegmentedLog {
         });
   }
 
-  /**
-   * Switches to a new, empty segment. Returns the repeatable step that makes the switch durable.
-   */
+  /// Switches to a new, empty segment. Returns the repeatable step that makes the switch durable.
   private Completion.Action beginReset(EntryId last, long time) throws IOException {
     SegmentHeader before = writer.segment().header();
     long number = before.number() + 1;
@@ -431,14 +415,14 @@ public final class SegmentedLog {
     }
   }
 
-  /** Returns how many bytes of the next segment to preallocate initially. */
+  /// Returns how many bytes of the next segment to preallocate initially.
   private long initialPreallocation() {
     return commitSizes.isLarge()
         ? SegmentPreallocator.FIRST_STEP
         : Math.min(writer.preallocator().step(), segmentBytes);
   }
 
-  /** Schedules background preallocation if space is running low. */
+  /// Schedules background preallocation if space is running low.
   private void prepareAhead() {
     SegmentPreallocator zeros = writer.preallocator();
     boolean zerosWanted =
@@ -464,7 +448,7 @@ public final class SegmentedLog {
     }
   }
 
-  /** Preallocates space. Returns false if there is a shortage to wait for. */
+  /// Preallocates space. Returns false if there is a shortage to wait for.
   private boolean prepare(
       @Nullable SegmentPreallocator zeros, long nextNumber, long initialPreallocation) {
     try {
@@ -490,10 +474,8 @@ public final class SegmentedLog {
     return true;
   }
 
-  /**
-   * Retries a write that lacked disk space. The disk is still reported as full until a whole
-   * increment of space for future writes can be preallocated too.
-   */
+  /// Retries a write that lacked disk space. The disk is still reported as full until a whole
+  /// increment of space for future writes can be preallocated too.
   public void retryAllocation() {
     if (freeSpace.hasShortage() && !failureLatch.isSet()) {
       spares.deleteAll();
@@ -530,28 +512,24 @@ public final class SegmentedLog {
     return reader.read(firstIndex, maxBytes);
   }
 
-  /** Estimates the bytes on disk of the entries from index {@code first} on. */
+  /// Estimates the bytes on disk of the entries from index `first` on.
   public long bytesFrom(long first) {
     return index.bytesFrom(first);
   }
 
-  /**
-   * Returns the number of the last log block known to be fsynced. It is saved outside the log, so
-   * that recovery can detect a truncated log.
-   */
+  /// Returns the number of the last log block known to be fsynced. It is saved outside the log, so
+  /// that recovery can detect a truncated log.
   public long durableBlock() {
     return writer.durableBlock();
   }
 
-  /**
-   * Returns the commit index that the log records for use by recovery. It never exceeds the last
-   * durable entry.
-   */
+  /// Returns the commit index that the log records for use by recovery. It never exceeds the last
+  /// durable entry.
   public long commitIndex() {
     return writer.commit();
   }
 
-  /** Makes pending and future writes fail instead of waiting for disk space. */
+  /// Makes pending and future writes fail instead of waiting for disk space.
   public void stopWaitingForSpace() {
     closing = true;
     BlockedWrite waiting = blockedWrite;

@@ -3,14 +3,12 @@ package io.bowline.raft.storage.log;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Maps log indexes to file positions. It stores the position of only one entry, called an anchor,
- * per roughly 64 KiB of log; a reader scans forward from the nearest anchor. Lookups are cheap, and
- * the index needs about 0.05% of the log's size in memory. Safe for one writer and concurrent
- * readers.
- */
+/// Maps log indexes to file positions. It stores the position of only one entry, called an anchor,
+/// per roughly 64 KiB of log; a reader scans forward from the nearest anchor. Lookups are cheap,
+/// and the index needs about 0.05% of the log's size in memory. Safe for one writer and concurrent
+/// readers.
 final class SparseLogIndex {
-  /** The distance in bytes between anchors, the entries whose file positions are indexed. */
+  /// The distance in bytes between anchors, the entries whose file positions are indexed.
   static final int ANCHOR_BYTES = 64 << 10;
 
   private long[] first = new long[16];
@@ -22,25 +20,21 @@ final class SparseLogIndex {
   private int size;
   private long lastIndex;
 
-  /**
-   * A range of bytes to read from one segment file.
-   *
-   * @param left if the range starts within a block, the bytes of entries that remain in that block;
-   *     0 if it starts with a block header
-   * @param last the last valid log index; later entries in the range have been overwritten
-   * @param fingerprint the {@link io.bowline.raft.protocol.Frame#fingerprint} of all entries in the
-   *     range, including overwritten ones
-   */
+  /// A range of bytes to read from one segment file.
+  ///
+  /// @param left if the range starts within a block, the bytes of entries that remain in that
+  ///   block; 0 if it starts with a block header
+  /// @param last the last valid log index; later entries in the range have been overwritten
+  /// @param fingerprint the [io.bowline.raft.protocol.Frame#fingerprint] of all entries in the
+  ///   range, including overwritten ones
   record FileRange(Segment segment, long offset, long end, int left, long last, int fingerprint) {
     int length() {
       return Math.toIntExact(end - offset);
     }
   }
 
-  /**
-   * Adds a written log block to the index. {@code frames} iterates over its entries, and is used
-   * only if the block is long enough to need indexed positions inside it.
-   */
+  /// Adds a written log block to the index. `frames` iterates over its entries, and is used only if
+  /// the block is long enough to need indexed positions inside it.
   synchronized void add(
       Segment in, BlockHeader block, int blockFingerprint, @Nullable FrameWalk frames) {
     long blockEnd = in.align(block.end());
@@ -83,7 +77,7 @@ final class SparseLogIndex {
     return at - offset[size - 1] >= ANCHOR_BYTES;
   }
 
-  /** Removes all indexed positions in the given segment file, which must be the oldest. */
+  /// Removes all indexed positions in the given segment file, which must be the oldest.
   synchronized void removeSegment(Segment gone) {
     int from = 0;
     while (from < size && segment[from] == gone) {
@@ -99,7 +93,7 @@ final class SparseLogIndex {
     releaseSegments(size + from);
   }
 
-  /** Clears the index, for a log that restarts after {@code index}. */
+  /// Clears the index, for a log that restarts after `index`.
   synchronized void resetAfter(long index) {
     dropFrom(0);
     lastIndex = index;
@@ -114,7 +108,7 @@ final class SparseLogIndex {
     lastIndex = index - 1;
   }
 
-  /** Clears the slots of removed anchors, which would keep deleted segments in memory. */
+  /// Clears the slots of removed anchors, which would keep deleted segments in memory.
   private void releaseSegments(int oldSize) {
     Arrays.fill(segment, size, oldSize, null);
   }
@@ -135,10 +129,8 @@ final class SparseLogIndex {
     left[size++] = framesLeft;
   }
 
-  /**
-   * Estimates the size in bytes of the log from {@code index} on, assuming that the entries between
-   * two indexed positions are equally large.
-   */
+  /// Estimates the size in bytes of the log from `index` on, assuming that the entries between two
+  /// indexed positions are equally large.
   synchronized long bytesFrom(long index) {
     long bytes = 0;
     long nextFirst = lastIndex + 1;
@@ -149,9 +141,7 @@ final class SparseLogIndex {
     return bytes;
   }
 
-  /**
-   * Returns the file ranges that hold about {@code bytes} of entries, starting at {@code index}.
-   */
+  /// Returns the file ranges that hold about `bytes` of entries, starting at `index`.
   synchronized FileRange[] find(long index, long bytes) {
     if (size == 0 || index < first[0] || index > lastIndex) {
       return new FileRange[0];
@@ -174,15 +164,13 @@ final class SparseLogIndex {
     return parts;
   }
 
-  /** Iterates over the encoded entries (frames) of a log block. */
+  /// Iterates over the encoded entries (frames) of a log block.
   interface FrameWalk {
     void walk(FrameVisitor visitor);
   }
 
-  /**
-   * Receives each frame's entry index, its offset from the end of the block header, and the
-   * fingerprint of the block's earlier frames.
-   */
+  /// Receives each frame's entry index, its offset from the end of the block header, and the
+  /// fingerprint of the block's earlier frames.
   interface FrameVisitor {
     void frame(long index, int at, int fingerprintBefore);
   }

@@ -15,19 +15,15 @@ import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 
-/**
- * Stores one group in its own directory: lock, identity, term and vote, segmented log and snapshots
- * (durability.md rule F0). Opening runs crash recovery and makes all recovered data durable before
- * the node sends anything (durability.md rule D-h).
- */
+/// Stores one group in its own directory: lock, identity, term and vote, segmented log and
+/// snapshots (durability.md rule F0). Opening runs crash recovery and makes all recovered data
+/// durable before the node sends anything (durability.md rule D-h).
 public final class SegmentedStorage implements StorageProvider {
   private final GroupStorageProvider provider;
 
-  /**
-   * Creates a provider without accessing the directory.
-   *
-   * @param background runs the tasks that preallocate log files
-   */
+  /// Creates a provider without accessing the directory.
+  ///
+  /// @param background runs the tasks that preallocate log files
   public SegmentedStorage(Disk disk, Path directory, StorageOptions options, Executor background) {
     this(new GroupStorageProvider(disk, directory, options, background));
   }

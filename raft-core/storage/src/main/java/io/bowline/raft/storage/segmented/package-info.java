@@ -1,4 +1,4 @@
-/** The built-in storage of one group, for a provider that wraps it. */
+/// The built-in storage of one group, for a provider that wraps it.
 @NullMarked
 package io.bowline.raft.storage.segmented;
 

@@ -12,23 +12,21 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The segment that the shared log is appending to. Preallocates space and rolls to the next
- * segment. Guarded by the lock of {@link GroupCommitWriter}.
- */
+/// The segment that the shared log is appending to. Preallocates space and rolls to the next
+/// segment. Guarded by the lock of [GroupCommitWriter].
 final class ActiveSegment implements Closeable {
-  /** From this block size on, extending the file is cheaper than preallocating zeros. */
+  /// From this block size on, extending the file is cheaper than preallocating zeros.
   private static final int LARGE_BLOCK_BYTES = 64 << 10;
 
   private static final int MAX_PREALLOCATION_BYTES = 1 << 20;
 
-  /** Reserved for destroying groups, compaction records and peers' boot IDs on a full disk. */
+  /// Reserved for destroying groups, compaction records and peers' boot IDs on a full disk.
   private static final int METADATA_RESERVE_BYTES = 1 << 20;
 
-  /** The headers, padding and proof that the cleaner may add when it copies one segment. */
+  /// The headers, padding and proof that the cleaner may add when it copies one segment.
   private static final int CLEANING_OVERHEAD_BYTES = 6 * BlockHeader.PAGE;
 
-  /** A file and its header. */
+  /// A file and its header.
   record OpenSegment(SegmentHeader header, DiskFile file) {}
 
   private final SegmentFiles segments;
@@ -38,11 +36,9 @@ final class ActiveSegment implements Closeable {
   private final BlockBuilder staging = new BlockBuilder();
   private OpenSegment open;
 
-  /**
-   * The next segment file while a switch to it is unfinished, otherwise null. The manifest (the
-   * stored list of segments) may already name it as the newest, so nothing more may be written to
-   * the current segment.
-   */
+  /// The next segment file while a switch to it is unfinished, otherwise null. The manifest (the
+  /// stored list of segments) may already name it as the newest, so nothing more may be written to
+  /// the current segment.
   private @Nullable OpenSegment next;
 
   private long position;
@@ -51,10 +47,8 @@ final class ActiveSegment implements Closeable {
   private long lastBlock;
   private long segmentToSeal;
 
-  /**
-   * A moving average of the block sizes. It keeps an occasional small block from preallocating
-   * zeros that large blocks would overwrite at once.
-   */
+  /// A moving average of the block sizes. It keeps an occasional small block from preallocating
+  /// zeros that large blocks would overwrite at once.
   private int averageBlockBytes;
 
   ActiveSegment(
@@ -83,17 +77,17 @@ final class ActiveSegment implements Closeable {
     return lastBlock;
   }
 
-  /** Returns the log position after the last block. Callable from any thread. */
+  /// Returns the log position after the last block. Callable from any thread.
   long end() {
     return end;
   }
 
-  /** Returns the total size of all segments. Callable from any thread. */
+  /// Returns the total size of all segments. Callable from any thread.
   long bytes() {
     return segments.sealedBytes() + allocatedEnd;
   }
 
-  /** Makes the next block start a new segment, if the given segment is still the active one. */
+  /// Makes the next block start a new segment, if the given segment is still the active one.
   void sealEarly(long segment) {
     segmentToSeal = Math.max(segmentToSeal, segment);
   }
@@ -105,9 +99,7 @@ final class ActiveSegment implements Closeable {
             && position > BlockHeader.PAGE);
   }
 
-  /**
-   * Starts the next segment. All blocks must be durable. May be repeated after a retryable error.
-   */
+  /// Starts the next segment. All blocks must be durable. May be repeated after a retryable error.
   private void roll() throws IOException {
     OpenSegment made = next;
     if (made == null) {
@@ -130,12 +122,10 @@ final class ActiveSegment implements Closeable {
     full.close();
   }
 
-  /**
-   * Starts a new segment if this one {@linkplain #isFull is full}. Allocates disk space for a block
-   * with {@code length} bytes of records, and for one more block header. The extra header is needed
-   * to record later that this block was fsynced. A retryable error leaves the log intact
-   * (durability.md rule D-e).
-   */
+  /// Starts a new segment if this one [is full][#isFull]. Allocates disk space for a block with
+  /// `length` bytes of records, and for one more block header. The extra header is needed to record
+  /// later that this block was fsynced. A retryable error leaves the log intact (durability.md rule
+  /// D-e).
   BlockBuilder allocate(int length) throws IOException {
     try {
       return allocateKeepingReserve(length);
@@ -156,9 +146,7 @@ final class ActiveSegment implements Closeable {
     return beginBlock(length, MAX_PREALLOCATION_BYTES);
   }
 
-  /**
-   * Like {@link #allocate}, but releases the disk reserve if needed and allocates nothing ahead.
-   */
+  /// Like [#allocate], but releases the disk reserve if needed and allocates nothing ahead.
   BlockBuilder allocateFromReserve(int length) throws IOException {
     return segments.reserve.call(() -> beginBlock(length, 0));
   }
@@ -188,7 +176,7 @@ final class ActiveSegment implements Closeable {
     return staging;
   }
 
-  /** Writes the records added since {@link #allocate} as one block. */
+  /// Writes the records added since [#allocate] as one block.
   BlockHeader write(long durableBlock) throws IOException {
     BlockHeader block = staging.writeTo(file(), open.header().epoch(), ++lastBlock, durableBlock);
     position = block.end();

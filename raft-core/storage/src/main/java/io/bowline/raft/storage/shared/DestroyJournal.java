@@ -14,25 +14,18 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Remembers, across crashes, the groups for which {@code GroupFactory.destroyed} must still be
- * called.
- *
- * <p>Each entry is an empty file, {@code destroyed/INCARNATION-GROUP.pending}, in the host
- * directory. It becomes durable before the replica is erased from the log, and is deleted after the
- * application has cleaned up. After a crash the log decides: an entry whose replica still exists is
- * void.
- *
- * <p>Thread-safe for different groups. Methods that throw {@link StorageException} block on the
- * disk.
- */
+/// Remembers, across crashes, the groups for which `GroupFactory.destroyed` must still be called.
+///
+/// Each entry is an empty file, `destroyed/INCARNATION-GROUP.pending`, in the host directory. It
+/// becomes durable before the replica is erased from the log, and is deleted after the application
+/// has cleaned up. After a crash the log decides: an entry whose replica still exists is void.
+///
+/// Thread-safe for different groups. Methods that throw [StorageException] block on the disk.
 public final class DestroyJournal {
   private static final Pattern FILE_NAME = Pattern.compile("[0-9a-f]{32}-(.+)\\.pending");
 
-  /**
-   * The journal file for one replica that is being destroyed. {@code inDoubt} is true until the
-   * replica is known to be durably erased from the log that the host's groups share.
-   */
+  /// The journal file for one replica that is being destroyed. `inDoubt` is true until the replica
+  /// is known to be durably erased from the log that the host's groups share.
   private record Entry(Path file, boolean inDoubt) {}
 
   private final Disk disk;
@@ -40,10 +33,8 @@ public final class DestroyJournal {
   private final Map<GroupId, Entry> entries = Collections.synchronizedMap(new TreeMap<>());
   private volatile boolean everUsed;
 
-  /**
-   * Reads the pending entries from the host's data directory. Crash recovery of the log in that
-   * directory must already have finished.
-   */
+  /// Reads the pending entries from the host's data directory. Crash recovery of the log in that
+  /// directory must already have finished.
   public DestroyJournal(Disk disk, Path hostDirectory) throws StorageException {
     this.disk = disk;
     this.directory = hostDirectory.resolve("destroyed");
@@ -65,7 +56,7 @@ public final class DestroyJournal {
     }
   }
 
-  /** Whether the journal has ever had an entry, in this process or an earlier one. */
+  /// Whether the journal has ever had an entry, in this process or an earlier one.
   public boolean wasEverUsed() {
     return everUsed;
   }
@@ -83,7 +74,7 @@ public final class DestroyJournal {
     return entry != null && entry.inDoubt();
   }
 
-  /** Durably records that the replica is about to be erased. */
+  /// Durably records that the replica is about to be erased.
   public void begin(GroupId group, Incarnation incarnation) throws StorageException {
     remove(group);
     Path file = directory.resolve(incarnation + "-" + group.value() + ".pending");
@@ -98,12 +89,12 @@ public final class DestroyJournal {
     entries.put(group, new Entry(file, true));
   }
 
-  /** Notes that the replica has been erased durably. */
+  /// Notes that the replica has been erased durably.
   public void confirm(GroupId group) {
     entries.computeIfPresent(group, (_, entry) -> new Entry(entry.file(), false));
   }
 
-  /** Durably removes the group's entry, if it has one. */
+  /// Durably removes the group's entry, if it has one.
   public void remove(GroupId group) throws StorageException {
     Entry entry = entries.get(group);
     if (entry == null) {

@@ -14,10 +14,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads a group's entries from their locations (extents) in the shared log, keeping the most
- * recently used segment open. Not thread-safe.
- */
+/// Reads a group's entries from their locations (extents) in the shared log, keeping the most
+/// recently used segment open. Not thread-safe.
 public final class ExtentReader implements Closeable {
   private final SegmentFiles segments;
   private @Nullable DiskFile file;
@@ -27,9 +25,7 @@ public final class ExtentReader implements Closeable {
     this.segments = segments;
   }
 
-  /**
-   * Reads entries of {@code log}. If two reads find them corrupt, records that in the log's index.
-   */
+  /// Reads entries of `log`. If two reads find them corrupt, records that in the log's index.
   public EntryBatch read(GroupLogIndex log, EntryExtent extent) throws IOException {
     try {
       return read(extent);

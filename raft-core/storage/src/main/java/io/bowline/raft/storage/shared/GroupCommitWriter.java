@@ -23,38 +23,34 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Combines the pending writes of all Raft groups that share a log into one block with one fsync.
- * Only one block is written at a time, so a slow disk occupies only one thread.
- *
- * <p>Each block's header records which earlier blocks were fsynced. A block is called <i>proven</i>
- * once such a header is itself durable. If a proven block is damaged, recovery reports corruption
- * instead of dropping it as an interrupted write.
- *
- * <p>Writes are performed in FIFO order, with two exceptions. A vote {@linkplain
- * PendingWrite#goingFirst goes first}. On a full disk, ordinary writes wait, while those that may
- * {@linkplain PendingWrite#usingReserve use the reserve} go ahead.
- *
- * <p>Thread-safe. Callers' threads never touch the segment file, because interrupting one of them
- * would close the file for all groups.
- */
+/// Combines the pending writes of all Raft groups that share a log into one block with one fsync.
+/// Only one block is written at a time, so a slow disk occupies only one thread.
+///
+/// Each block's header records which earlier blocks were fsynced. A block is called *proven* once
+/// such a header is itself durable. If a proven block is damaged, recovery reports corruption
+/// instead of dropping it as an interrupted write.
+///
+/// Writes are performed in FIFO order, with two exceptions. A vote [goes
+/// first][PendingWrite#goingFirst]. On a full disk, ordinary writes wait, while those that may [use
+/// the reserve][PendingWrite#usingReserve] go ahead.
+///
+/// Thread-safe. Callers' threads never touch the segment file, because interrupting one of them
+/// would close the file for all groups.
 public final class GroupCommitWriter {
-  /**
-   * The size up to which queued writes are combined into one block. It limits how long one group
-   * waits for the data of others. A single write may be larger.
-   */
+  /// The size up to which queued writes are combined into one block. It limits how long one group
+  /// waits for the data of others. A single write may be larger.
   private static final int MAX_BLOCK_BYTES = 4 << 20;
 
-  /** Receives events that affect all groups. Must not block. */
+  /// Receives events that affect all groups. Must not block.
   interface Listener {
     void onFreeSpaceChanged(@Nullable IOException spaceShortage);
 
     void failed(IOException cause);
 
-    /** A block has been fsynced. */
+    /// A block has been fsynced.
     void onDurable();
 
-    /** The log has grown. */
+    /// The log has grown.
     void written();
   }
 
@@ -64,10 +60,8 @@ public final class GroupCommitWriter {
   private final Listener listener;
   private final Runnable flush = this::flush;
 
-  /**
-   * Serializes writes to the log. It stays held during a blocking fsync, because the kernel would
-   * report a write error to only one of two concurrent fsyncs.
-   */
+  /// Serializes writes to the log. It stays held during a blocking fsync, because the kernel would
+  /// report a write error to only one of two concurrent fsyncs.
   private final ReentrantLock lock = new ReentrantLock(true);
 
   private final AtomicBoolean flushScheduled = new AtomicBoolean();
@@ -76,13 +70,13 @@ public final class GroupCommitWriter {
   private final Set<Incarnation> closingReplicas = ConcurrentHashMap.newKeySet();
   private volatile boolean needsProofBlock;
 
-  /** Whether a flush may achieve something although the disk is full. */
+  /// Whether a flush may achieve something although the disk is full.
   private volatile boolean flushDespiteShortage;
 
-  /** The approximate space that writes of replicas have taken. Written only under the lock. */
+  /// The approximate space that writes of replicas have taken. Written only under the lock.
   private volatile long replicaBytes;
 
-  /** The highest block whose fsync has returned. Written only under the lock. */
+  /// The highest block whose fsync has returned. Written only under the lock.
   private volatile long durableBlock;
 
   private volatile long provenBlock;
@@ -114,7 +108,7 @@ public final class GroupCommitWriter {
     return provenBlock >= block;
   }
 
-  /** Returns how far the log has grown since the start, not counting the cleaner's copies. */
+  /// Returns how far the log has grown since the start, not counting the cleaner's copies.
   long replicaBytes() {
     return replicaBytes;
   }
@@ -123,14 +117,14 @@ public final class GroupCommitWriter {
     return spaceShortage;
   }
 
-  /** Returns the error that stopped all writes, or null. */
+  /// Returns the error that stopped all writes, or null.
   @Nullable IOException failure() {
     return failure;
   }
 
   // ---- Asynchronous writes
 
-  /** Queues a write without blocking. */
+  /// Queues a write without blocking.
   void writeAsync(PendingWrite write) {
     if (write.goesFirst) {
       waiting.addFirst(write);
@@ -143,10 +137,8 @@ public final class GroupCommitWriter {
     scheduleFlush();
   }
 
-  /**
-   * Schedules the task that writes and fsyncs queued records. The task runs even if the queue is
-   * empty, so that it can notice when a full disk has space again.
-   */
+  /// Schedules the task that writes and fsyncs queued records. The task runs even if the queue is
+  /// empty, so that it can notice when a full disk has space again.
   void scheduleFlush() {
     if (flushScheduled.compareAndSet(false, true)) {
       try {
@@ -192,10 +184,8 @@ public final class GroupCommitWriter {
     }
   }
 
-  /**
-   * Runs the callbacks of finished writes, and only then schedules the next flush. Any writes that
-   * the callbacks submit are thus combined into the next block, on the same thread.
-   */
+  /// Runs the callbacks of finished writes, and only then schedules the next flush. Any writes that
+  /// the callbacks submit are thus combined into the next block, on the same thread.
   private void finishFlush() {
     try {
       runCompletions();
@@ -220,7 +210,7 @@ public final class GroupCommitWriter {
     }
   }
 
-  /** Makes this replica's writes fail instead of waiting for disk space. */
+  /// Makes this replica's writes fail instead of waiting for disk space.
   void stopWaitingForSpace(Incarnation owner) {
     closingReplicas.add(owner);
     if (spaceShortage != null) {
@@ -239,32 +229,28 @@ public final class GroupCommitWriter {
         new StorageException("the storage was closed while waiting for disk space"));
   }
 
-  /** Returns whether this replica may have unfinished writes. */
+  /// Returns whether this replica may have unfinished writes.
   boolean isWriting(Incarnation owner) {
     return waiting.stream().anyMatch(write -> owner.equals(write.owner)) || needsProofBlock;
   }
 
-  /**
-   * Waits until the data at a log position has been written to the file. The in-memory indexes are
-   * updated while a block is assembled, so a reader can find a position that is not written yet.
-   */
+  /// Waits until the data at a log position has been written to the file. The in-memory indexes are
+  /// updated while a block is assembled, so a reader can find a position that is not written yet.
   void awaitWritten(long place) {
     if (place >= segment.end()) {
       locked(() -> {});
     }
   }
 
-  /** Returns the number of the block being built. Call only while adding records to it. */
+  /// Returns the number of the block being built. Call only while adding records to it.
   long blockBeingBuilt() {
     return segment.lastBlock() + 1;
   }
 
   // ---- Blocking writes
 
-  /**
-   * Performs this write and earlier queued ones, and waits for the result. Concurrent calls share
-   * their fsyncs. Fails if the disk is full. An interrupt does not end the wait, and stays set.
-   */
+  /// Performs this write and earlier queued ones, and waits for the result. Concurrent calls share
+  /// their fsyncs. Fails if the disk is full. An interrupt does not end the wait, and stays set.
   public void writeBlocking(PendingWrite write) throws StorageException {
     CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
     write.waiter = ended;
@@ -281,11 +267,8 @@ public final class GroupCommitWriter {
     }
   }
 
-  /**
-   * Like {@link #writeBlocking}, for a replica that is not open, and using the reserve if
-   * necessary. Earlier writes of the replica that wait for space fail, so none of them can follow
-   * this one.
-   */
+  /// Like [#writeBlocking], for a replica that is not open, and using the reserve if necessary.
+  /// Earlier writes of the replica that wait for space fail, so none of them can follow this one.
   void writeForClosedReplica(Incarnation owner, PendingWrite write) throws StorageException {
     closingReplicas.add(owner);
     try {
@@ -314,16 +297,14 @@ public final class GroupCommitWriter {
     forced.after(segment.file()::force);
   }
 
-  /**
-   * Fails all pending and future writes, because the log can no longer be trusted (durability.md
-   * rule D-e).
-   */
+  /// Fails all pending and future writes, because the log can no longer be trusted (durability.md
+  /// rule D-e).
   void failAll(IOException cause) {
     locked(() -> fail(cause));
     runCompletions();
   }
 
-  /** Stops all writes. Returns the number of the last durable block, or 0 after a failure. */
+  /// Stops all writes. Returns the number of the last durable block, or 0 after a failure.
   long close() {
     lock.lock();
     try {
@@ -350,10 +331,8 @@ public final class GroupCommitWriter {
     }
   }
 
-  /**
-   * Fails the log after an unexpected exception. A block may be half written, and the groups must
-   * halt rather than wait forever.
-   */
+  /// Fails the log after an unexpected exception. A block may be half written, and the groups must
+  /// halt rather than wait forever.
   private void onUnexpectedException(Throwable cause) {
     fail(new IOException("unexpected exception in the shared log: " + cause, cause));
     if (cause instanceof Error error) { // rethrow an Error for the uncaught exception handler
@@ -362,7 +341,7 @@ public final class GroupCommitWriter {
     }
   }
 
-  /** Writes queued records as one block. Returns null if space is short or the log has failed. */
+  /// Writes queued records as one block. Returns null if space is short or the log has failed.
   private @Nullable BlockHeader writeBlock() {
     BlockBuilder staging = beginBlock(false);
     if (staging == null && failure == null) {
@@ -392,7 +371,7 @@ public final class GroupCommitWriter {
     }
   }
 
-  /** Fills {@link #batch} with the writes of the next block, and returns their size in bytes. */
+  /// Fills [#batch] with the writes of the next block, and returns their size in bytes.
   private int selectBatch(boolean fromReserve) {
     batch.clear();
     int length = 0;
@@ -413,9 +392,7 @@ public final class GroupCommitWriter {
     return length;
   }
 
-  /**
-   * Selects the writes of the next block and allocates space. Returns null if none can be written.
-   */
+  /// Selects the writes of the next block and allocates space. Returns null if none can be written.
   private @Nullable BlockBuilder beginBlock(boolean fromReserve) {
     int length = selectBatch(fromReserve);
     if (fromReserve) {

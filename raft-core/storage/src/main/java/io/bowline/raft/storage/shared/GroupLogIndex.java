@@ -18,17 +18,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Indexes one group's entries in the shared log: their locations, terms and memberships.
- * Thread-safe.
- */
+/// Indexes one group's entries in the shared log: their locations, terms and memberships.
+/// Thread-safe.
 public final class GroupLogIndex {
   public final Incarnation owner;
 
-  /**
-   * The total size of the entries that are not yet compacted or overwritten. All groups in the
-   * shared log update this one counter.
-   */
+  /// The total size of the entries that are not yet compacted or overwritten. All groups in the
+  /// shared log update this one counter.
   private final AtomicLong liveBytes;
 
   private final EntryExtentList extents;
@@ -37,9 +33,7 @@ public final class GroupLogIndex {
   private long lastTime;
   private long accountedBytes;
 
-  /**
-   * The extent with the highest indexes that a read found corrupt. It may have been dropped since.
-   */
+  /// The extent with the highest indexes that a read found corrupt. It may have been dropped since.
   private @Nullable EntryExtent corrupt;
 
   public GroupLogIndex(
@@ -67,12 +61,12 @@ public final class GroupLogIndex {
     return accountedBytes;
   }
 
-  /** Returns the heap that the locations of the entries take. */
+  /// Returns the heap that the locations of the entries take.
   synchronized long heapBytes() {
     return (long) extents.size() * SharedLog.INDEX_BYTES_PER_WRITE;
   }
 
-  /** Estimates the bytes from {@code index} on. */
+  /// Estimates the bytes from `index` on.
   synchronized long bytesFrom(long index) {
     return extents.bytesFrom(index);
   }
@@ -81,7 +75,7 @@ public final class GroupLogIndex {
     return terms.holds(entry);
   }
 
-  /** Rejects an index gap or a decreasing term, which recovery could not read back. */
+  /// Rejects an index gap or a decreasing term, which recovery could not read back.
   public synchronized void validate(List<EntryBatch> batches) {
     EntryId last = terms.last();
     for (EntryBatch batch : batches) {
@@ -101,19 +95,15 @@ public final class GroupLogIndex {
     }
   }
 
-  /**
-   * Returns the last entry that compaction may drop, or null if there is none. The log's last entry
-   * is kept unless it is corrupt.
-   */
+  /// Returns the last entry that compaction may drop, or null if there is none. The log's last
+  /// entry is kept unless it is corrupt.
   synchronized @Nullable EntryId compactable(long upTo) {
     long index = Math.min(upTo, Math.max(terms.lastIndex() - 1, corruptUpTo()));
     return index <= terms.before().index() ? null : new EntryId(index, terms.termAt(index));
   }
 
-  /**
-   * Returns the file locations of about {@code maxBytes} of entries from {@code index} on. The
-   * result is empty only if the log lacks that entry.
-   */
+  /// Returns the file locations of about `maxBytes` of entries from `index` on. The result is empty
+  /// only if the log lacks that entry.
   public synchronized List<EntryExtent> extentsFrom(long index, long maxBytes) {
     List<EntryExtent> found = new ArrayList<>();
     long bytes = 0;
@@ -125,7 +115,7 @@ public final class GroupLogIndex {
     return found;
   }
 
-  /** Returns the log's start after compaction. An empty log takes its last timestamp from there. */
+  /// Returns the log's start after compaction. An empty log takes its last timestamp from there.
   synchronized MetadataCodec.LogStart startAfter(EntryId before) {
     return new MetadataCodec.LogStart(before, before.index() == terms.lastIndex() ? lastTime : 0);
   }
@@ -136,12 +126,12 @@ public final class GroupLogIndex {
     }
   }
 
-  /** Returns the index up to which compaction would drop all entries known to be corrupt, or 0. */
+  /// Returns the index up to which compaction would drop all entries known to be corrupt, or 0.
   synchronized long corruptUpTo() {
     return corrupt == null ? 0 : lastLiveIndex(corrupt);
   }
 
-  /** Returns the last entry that the log still reads from this record, or 0 if there is none. */
+  /// Returns the last entry that the log still reads from this record, or 0 if there is none.
   private long lastLiveIndex(EntryExtent extent) {
     int i = extents.find(extent.first());
     return i >= 0 && extents.get(i).logPosition() == extent.logPosition()
@@ -172,10 +162,8 @@ public final class GroupLogIndex {
     updateLiveBytes();
   }
 
-  /**
-   * Copies entries from an old segment file into the new block, so that the old file can be
-   * deleted. Skips entries that were overwritten or compacted since they were read.
-   */
+  /// Copies entries from an old segment file into the new block, so that the old file can be
+  /// deleted. Skips entries that were overwritten or compacted since they were read.
   synchronized void move(BlockBuilder block, EntryExtent read, EntryBatch entries) {
     int i = extents.find(read.first());
     if (i >= 0 && extents.get(i).logPosition() == read.logPosition()) {

@@ -18,23 +18,19 @@ import java.util.PriorityQueue;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * Rebuilds one group's log index from its records in the shared log. To free old files, the segment
- * cleaner copies old entries to the end of the log, so they can appear after newer ones. A gap in
- * the indexes is therefore an error only if it remains when replay ends (durability.md,
- * host-directory rule D4).
- */
+/// Rebuilds one group's log index from its records in the shared log. To free old files, the
+/// segment cleaner copies old entries to the end of the log, so they can appear after newer ones. A
+/// gap in the indexes is therefore an error only if it remains when replay ends (durability.md,
+/// host-directory rule D4).
 final class GroupLogReplayer {
   private final EntryExtentList appended = new EntryExtentList();
 
-  /**
-   * The cleaner's copies, as lists that are each in index order. Cleaning a segment adds at most
-   * one list. Replay keeps no object per extent, or it would need more heap than the running log
-   * did.
-   */
+  /// The cleaner's copies, as lists that are each in index order. Cleaning a segment adds at most
+  /// one list. Replay keeps no object per extent, or it would need more heap than the running log
+  /// did.
   private final List<EntryExtentList> moved = new ArrayList<>();
 
-  /** Terms, keyed by the index from which each applies. */
+  /// Terms, keyed by the index from which each applies.
   private final TreeMap<Long, Long> terms = new TreeMap<>();
 
   private final TreeMap<Long, MembershipAt> memberships = new TreeMap<>();
@@ -75,17 +71,15 @@ final class GroupLogReplayer {
     return copies.get(copies.size() - 1).last();
   }
 
-  /** Forgets the locations of the entries up to {@code index}, as the running log did. */
+  /// Forgets the locations of the entries up to `index`, as the running log did.
   void compacted(long index) {
     appended.dropTo(index);
     moved.forEach(copies -> copies.dropTo(index));
     moved.removeIf(copies -> copies.size() == 0);
   }
 
-  /**
-   * Adds no term for entries that have the term of an earlier index. Terms never decrease along a
-   * log, so any entries between the two that are replayed later have that term too.
-   */
+  /// Adds no term for entries that have the term of an earlier index. Terms never decrease along a
+  /// log, so any entries between the two that are replayed later have that term too.
   private void trackTermsAndMemberships(EntryBatch entries) {
     for (TermRun run : entries.termRuns()) {
       Map.Entry<Long, Long> before = terms.floorEntry(run.first());
@@ -100,11 +94,9 @@ final class GroupLogReplayer {
     }
   }
 
-  /**
-   * Builds the index after all records have been replayed.
-   *
-   * @throws IllegalArgumentException if entries are missing
-   */
+  /// Builds the index after all records have been replayed.
+  ///
+  /// @throws IllegalArgumentException if entries are missing
   GroupLogIndex buildIndex(Incarnation owner, MetadataCodec.LogStart begin, AtomicLong liveBytes) {
     long before = begin.before().index();
     EntryExtentList extents = merged(before + 1);
@@ -124,11 +116,9 @@ final class GroupLogReplayer {
     return new GroupLogIndex(owner, shape, extents, liveBytes);
   }
 
-  /**
-   * Returns the locations of all entries in index order. It merges the entries found where they
-   * were appended with those that were copied to free an old segment file. An entry that appears in
-   * both sets is identical in both.
-   */
+  /// Returns the locations of all entries in index order. It merges the entries found where they
+  /// were appended with those that were copied to free an old segment file. An entry that appears
+  /// in both sets is identical in both.
   private EntryExtentList merged(long first) {
     List<EntryExtentList> sources = new ArrayList<>(moved);
     if (appended.size() > 0) {

@@ -10,10 +10,8 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Caches the latest metadata record of each replica and kind, and the segment that holds it.
- * Thread-safe.
- */
+/// Caches the latest metadata record of each replica and kind, and the segment that holds it.
+/// Thread-safe.
 public final class LatestMetadataRecords {
   private record Key(Incarnation owner, RecordKind kind) {}
 
@@ -56,10 +54,8 @@ public final class LatestMetadataRecords {
     return value == null ? 0 : RecordKind.HEADER_BYTES + value.content().length;
   }
 
-  /**
-   * Returns a write that copies the segment's current metadata records to the end of the log, so
-   * that the segment can be deleted. The write skips any record that is superseded before it runs.
-   */
+  /// Returns a write that copies the segment's current metadata records to the end of the log, so
+  /// that the segment can be deleted. The write skips any record that is superseded before it runs.
   synchronized PendingWrite copyOf(long segment) {
     List<Key> keys =
         all.entrySet().stream()

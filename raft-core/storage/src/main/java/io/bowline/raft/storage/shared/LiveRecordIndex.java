@@ -11,28 +11,22 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Indexes the records of a shared log that are still needed: each group's entries and metadata, and
- * the latest known start of each peer. Thread-safe.
- */
+/// Indexes the records of a shared log that are still needed: each group's entries and metadata,
+/// and the latest known start of each peer. Thread-safe.
 public final class LiveRecordIndex {
   public final AtomicLong liveBytes = new AtomicLong();
   public final LatestMetadataRecords metadata = new LatestMetadataRecords(liveBytes);
 
   private final TreeMap<GroupId, GroupLogIndex> groups = new TreeMap<>();
 
-  /**
-   * The latest durably recorded start (counter and nonce) of each peer's data directory, keyed by
-   * {@link #directoryOf}.
-   */
+  /// The latest durably recorded start (counter and nonce) of each peer's data directory, keyed by
+  /// [#directoryOf].
   private final Map<Incarnation, BootId> peerBootIds = new LinkedHashMap<>();
 
-  /**
-   * Returns a key for the data directory that holds a replica: the high 64 bits of the replica's
-   * random 128-bit ID. All replicas in a multi-group directory share these bits and start together,
-   * so one record of the latest start serves them all. The bits are also unique enough to identify
-   * a single-group directory.
-   */
+  /// Returns a key for the data directory that holds a replica: the high 64 bits of the replica's
+  /// random 128-bit ID. All replicas in a multi-group directory share these bits and start
+  /// together, so one record of the latest start serves them all. The bits are also unique enough
+  /// to identify a single-group directory.
   static Incarnation directoryOf(Incarnation group) {
     return new Incarnation(group.high(), 0);
   }

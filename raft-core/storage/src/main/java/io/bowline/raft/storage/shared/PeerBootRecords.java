@@ -18,13 +18,11 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Stores the latest boot ID of one group's peers, which is used to detect a peer restored from an
- * old copy (identity.md rule 11). All groups share one record per peer data directory, so a peer
- * host's restart costs only one write. Thread-safe.
- */
+/// Stores the latest boot ID of one group's peers, which is used to detect a peer restored from an
+/// old copy (identity.md rule 11). All groups share one record per peer data directory, so a peer
+/// host's restart costs only one write. Thread-safe.
 final class PeerBootRecords {
-  /** Bounds the two records of an update: one boot ID and the longest list of peers. */
+  /// Bounds the two records of an update: one boot ID and the longest list of peers.
   private static final int MAX_UPDATE_BYTES =
       2 * RecordKind.HEADER_BYTES + (2 + RaftStorage.MAX_REMEMBERED_PEERS) * 2 * Long.BYTES;
 
@@ -32,7 +30,7 @@ final class PeerBootRecords {
   private final GroupCommitWriter writer;
   private final Incarnation owner;
 
-  /** The durably stored peers, least recently updated first. */
+  /// The durably stored peers, least recently updated first.
   private final List<Incarnation> knownPeers;
 
   PeerBootRecords(LiveRecordIndex contents, GroupCommitWriter writer, Incarnation owner) {
@@ -54,7 +52,7 @@ final class PeerBootRecords {
     return all;
   }
 
-  /** Implements {@link RaftStorage#remember}. */
+  /// Implements [RaftStorage#remember].
   @Nullable Incarnation remember(Incarnation of, BootId bootId, Predicate<Incarnation> isMember)
       throws StorageException {
     if (isStored(of, bootId)) {
@@ -65,7 +63,7 @@ final class PeerBootRecords {
     return update.onDurable();
   }
 
-  /** Implements {@link RaftStorage#rememberAsync}. */
+  /// Implements [RaftStorage#rememberAsync].
   void rememberAsync(
       Incarnation of,
       BootId bootId,
@@ -86,7 +84,7 @@ final class PeerBootRecords {
     return knownPeers.contains(of) && known != null && known.counter() >= bootId.counter();
   }
 
-  /** The write of one boot ID. Several may be queued, so each builds on the last written list. */
+  /// The write of one boot ID. Several may be queued, so each builds on the last written list.
   private final class Update {
     private final Incarnation peer;
     private final BootId bootId;
@@ -126,7 +124,7 @@ final class PeerBootRecords {
       contents.metadata.put(block, owner, RecordKind.MET, MetadataCodec.encode(peers));
     }
 
-    /** Publishes the update and returns the evicted peer, if any. */
+    /// Publishes the update and returns the evicted peer, if any.
     @Nullable Incarnation onDurable() {
       synchronized (PeerBootRecords.this) {
         contents.updatePeerBootId(peer, bootId);

@@ -16,22 +16,20 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
-/**
- * Issues incarnations (random 128-bit replica IDs) to the replicas in a multi-group directory, and
- * fences them, that is, bars them from running, if the directory turns out to be restored from an
- * old copy.
- *
- * <p>Peers detect such a copy by remembering its latest start. They keep one such record for all
- * incarnations that share their high 64 bits, the <i>prefix</i>. If one replica is a restored copy,
- * so are all replicas with its prefix. Their replacements need a new prefix, or peers would take
- * them for the same copy.
- *
- * <p>The first prefix is the directory's ID. Later prefixes keep the high 32 bits of that ID, by
- * which the directory recognizes its own snapshots. The current prefix is not stored: a restart
- * adopts that of its unfenced replicas, or draws a new one if there are none.
- *
- * <p>Guarded by {@link SharedLog#fenceLock}.
- */
+/// Issues incarnations (random 128-bit replica IDs) to the replicas in a multi-group directory, and
+/// fences them, that is, bars them from running, if the directory turns out to be restored from an
+/// old copy.
+///
+/// Peers detect such a copy by remembering its latest start. They keep one such record for all
+/// incarnations that share their high 64 bits, the *prefix*. If one replica is a restored copy, so
+/// are all replicas with its prefix. Their replacements need a new prefix, or peers would take them
+/// for the same copy.
+///
+/// The first prefix is the directory's ID. Later prefixes keep the high 32 bits of that ID, by
+/// which the directory recognizes its own snapshots. The current prefix is not stored: a restart
+/// adopts that of its unfenced replicas, or draws a new one if there are none.
+///
+/// Guarded by [SharedLog#fenceLock].
 public final class ReplicaIdentities {
   private final SharedLogManifest manifest;
   private final LatestMetadataRecords metadata;
@@ -59,7 +57,7 @@ public final class ReplicaIdentities {
     return usable.isEmpty() ? drawPrefix() : usable.first();
   }
 
-  /** Gives all further replicas a new prefix. */
+  /// Gives all further replicas a new prefix.
   public void switchPrefix() {
     prefix = drawPrefix();
   }
@@ -79,27 +77,20 @@ public final class ReplicaIdentities {
     return identities;
   }
 
-  /**
-   * Returns the incarnation (128-bit ID) for a new replica. Its low 64 bits are never 0, because
-   * that value denotes the directory itself.
-   */
+  /// Returns the incarnation (128-bit ID) for a new replica. Its low 64 bits are never 0, because
+  /// that value denotes the directory itself.
   public Incarnation newIncarnation() {
     return new Incarnation(prefix, random.nextLong() | 1);
   }
 
-  /**
-   * Returns whether {@code name} is the hexadecimal ID of a replica that was created in this
-   * directory.
-   */
+  /// Returns whether `name` is the hexadecimal ID of a replica that was created in this directory.
   boolean wasIssuedHere(String name) {
     return name.matches("[0-9a-f]{32}")
         && HexFormat.fromHexDigitsToLong(name, 0, 8) == manifest.id() >>> Integer.SIZE;
   }
 
-  /**
-   * Durably marks as unusable all replicas whose incarnation starts with {@code copiedPrefix}.
-   * Their records are written in one block, so the change is atomic.
-   */
+  /// Durably marks as unusable all replicas whose incarnation starts with `copiedPrefix`. Their
+  /// records are written in one block, so the change is atomic.
   void fence(long copiedPrefix, String reason, GroupCommitWriter writer) throws StorageException {
     if (prefix == copiedPrefix) {
       prefix = drawPrefix();

@@ -17,25 +17,23 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Lists a host directory's replicas outside its log, because a replica's absence from a damaged log
- * proves nothing (durability.md, host-directory rule F5).
- *
- * <p>Each replica has an empty marker file. It is created after the replica's first record is
- * proven and before the replica stores anything else, and deleted before the replica is destroyed.
- * So every listed replica is in an intact log, and every replica with data is listed.
- *
- * <p>Older releases ignore the markers. The list therefore counts only while a further empty file,
- * the <i>stamp</i>, names the boot ID of the directory's latest start.
- *
- * <p>Thread-safe for different replicas. Calls that throw {@link IOException} block on the disk.
- */
+/// Lists a host directory's replicas outside its log, because a replica's absence from a damaged
+/// log proves nothing (durability.md, host-directory rule F5).
+///
+/// Each replica has an empty marker file. It is created after the replica's first record is proven
+/// and before the replica stores anything else, and deleted before the replica is destroyed. So
+/// every listed replica is in an intact log, and every replica with data is listed.
+///
+/// Older releases ignore the markers. The list therefore counts only while a further empty file,
+/// the *stamp*, names the boot ID of the directory's latest start.
+///
+/// Thread-safe for different replicas. Calls that throw [IOException] block on the disk.
 public final class ReplicaList {
   static final String DIRECTORY = "replicas";
   private static final Pattern MARKER = Pattern.compile("([0-9a-f]{32})-(.+)\\.replica");
   private static final Pattern STAMP = Pattern.compile("([0-9]{1,18})-([0-9a-f]{16})\\.complete");
 
-  /** Two random nonces differ in so few bits with a probability of less than 10^-9. */
+  /// Two random nonces differ in so few bits with a probability of less than 10^-9.
   private static final int MAX_FLIPPED_BITS = 8;
 
   private final Disk disk;
@@ -44,7 +42,7 @@ public final class ReplicaList {
       Collections.synchronizedMap(new LinkedHashMap<>());
   private final CopyOnWriteArrayList<BootId> stamps = new CopyOnWriteArrayList<>();
 
-  /** Reads the list without changing it. */
+  /// Reads the list without changing it.
   public ReplicaList(Disk disk, Path hostDirectory) throws IOException {
     this.disk = disk;
     this.directory = hostDirectory.resolve(DIRECTORY);
@@ -66,26 +64,24 @@ public final class ReplicaList {
     }
   }
 
-  /** Returns a copy. Must not overlap a change. */
+  /// Returns a copy. Must not overlap a change.
   public Map<Incarnation, GroupId> replicas() {
     return new LinkedHashMap<>(replicas);
   }
 
-  /** Returns whether the start that wrote this manifest kept the list up to date. */
+  /// Returns whether the start that wrote this manifest kept the list up to date.
   public boolean isCompleteFor(SharedLogManifest manifest) {
     return stamps.contains(bootId(manifest));
   }
 
-  /** Like {@link #isCompleteFor}, for the nonce in a manifest that fails its checksum. */
+  /// Like [#isCompleteFor], for the nonce in a manifest that fails its checksum.
   public boolean isCompleteForDamaged(long nonce) {
     return stamps.stream()
         .anyMatch(stamp -> Long.bitCount(stamp.nonce() ^ nonce) <= MAX_FLIPPED_BITS);
   }
 
-  /**
-   * Throws if the log lacks a listed replica. Recovery alone cannot notice that if the end of the
-   * newest segment is lost, and the start would then delete the replica's snapshots.
-   */
+  /// Throws if the log lacks a listed replica. Recovery alone cannot notice that if the end of the
+  /// newest segment is lost, and the start would then delete the replica's snapshots.
   public void requireAllIn(LiveRecordIndex contents) throws StorageException {
     for (Map.Entry<Incarnation, GroupId> replica : replicas.entrySet()) {
       if (!holds(contents, replica.getKey(), replica.getValue())) {
@@ -101,10 +97,8 @@ public final class ReplicaList {
     return log != null && log.owner.equals(replica);
   }
 
-  /**
-   * Declares a complete list complete for the next start too. Called before that start's manifest
-   * is published, so that the list counts whichever manifest survives a crash.
-   */
+  /// Declares a complete list complete for the next start too. Called before that start's manifest
+  /// is published, so that the list counts whichever manifest survives a crash.
   void carryOver(SharedLogManifest previous, SharedLogManifest next) throws IOException {
     deleteStampsExcept(previous);
     stamp(next);
@@ -116,7 +110,7 @@ public final class ReplicaList {
     disk.syncDirectory(directory);
   }
 
-  /** Makes the list equal to a recovered, durable log, and complete for the current start. */
+  /// Makes the list equal to a recovered, durable log, and complete for the current start.
   void update(LiveRecordIndex contents, SharedLogManifest manifest) throws IOException {
     boolean changed = !isCompleteFor(manifest);
     if (changed) {
@@ -170,7 +164,7 @@ public final class ReplicaList {
     }
   }
 
-  /** Durably makes the list count for nothing until the next start. Needs no free space. */
+  /// Durably makes the list count for nothing until the next start. Needs no free space.
   public synchronized void invalidate() throws IOException {
     for (BootId boot : stamps) {
       WholeFile.deleteIfThere(disk, stampFile(boot));

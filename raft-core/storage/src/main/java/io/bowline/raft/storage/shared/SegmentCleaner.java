@@ -24,31 +24,26 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reclaims disk space in the shared log. A record is <i>live</i> until it is compacted or
- * superseded. While the log is larger than twice its live records plus two segment files, the
- * cleaner copies the oldest segment's live records to the end in batches and deletes the segment
- * (durability.md, host-directory rule O4). Cleaning oldest first ensures that an obsolete record
- * never outlives the record that superseded it, which would revive it at the next start. Runs on
- * the background executor.
- */
+/// Reclaims disk space in the shared log. A record is *live* until it is compacted or superseded.
+/// While the log is larger than twice its live records plus two segment files, the cleaner copies
+/// the oldest segment's live records to the end in batches and deletes the segment (durability.md,
+/// host-directory rule O4). Cleaning oldest first ensures that an obsolete record never outlives
+/// the record that superseded it, which would revive it at the next start. Runs on the background
+/// executor.
 final class SegmentCleaner {
   private static final GuardedLogger LOG = GuardedLogger.of(SegmentCleaner.class);
   private static final int BATCH_BYTES = 2 << 20;
 
-  /**
-   * On a full disk, a pass over the log must be able to free this many bytes, and 1/256 of the log.
-   */
+  /// On a full disk, a pass over the log must be able to free this many bytes, and 1/256 of the
+  /// log.
   private static final int MIN_GAIN_BYTES = 128 << 10;
 
-  /** Each failed attempt makes the scrubber verify the segment at once, so retries need a limit. */
+  /// Each failed attempt makes the scrubber verify the segment at once, so retries need a limit.
   private static final int MAX_RETRIES = 3;
 
-  /**
-   * A pass over the segments up to {@code lastSegment}, to bring the log down to its size limit.
-   *
-   * @param garbageAtStart the value of {@link #garbageCreated} when the pass began
-   */
+  /// A pass over the segments up to `lastSegment`, to bring the log down to its size limit.
+  ///
+  /// @param garbageAtStart the value of [#garbageCreated] when the pass began
   private record Pass(long lastSegment, long bytesAtStart, long garbageAtStart) {}
 
   private record LiveExtent(GroupLogIndex log, EntryExtent extent) {}
@@ -60,31 +55,29 @@ final class SegmentCleaner {
   private final Executor background;
   private final long segmentBytes;
 
-  /** Receives the error of each failed attempt, and null after a segment was removed. */
+  /// Receives the error of each failed attempt, and null after a segment was removed.
   private final Consumer<@Nullable String> results;
 
   private final AtomicBoolean running = new AtomicBoolean();
   private final AtomicBoolean sealing = new AtomicBoolean();
 
-  /** The newest corrupt segment. It and all older ones are removed regardless of the log's size. */
+  /// The newest corrupt segment. It and all older ones are removed regardless of the log's size.
   private volatile long corruptSegment;
 
-  /**
-   * The segment that was active when live entries could not be read, or 0. Cleaning waits for the
-   * next segment or for {@link #resume}, instead of failing again after every write.
-   */
+  /// The segment that was active when live entries could not be read, or 0. Cleaning waits for the
+  /// next segment or for [#resume], instead of failing again after every write.
   private volatile long pausedAtSegment;
 
-  /** How often the scrubber found the oldest segment intact while cleaning was paused. */
+  /// How often the scrubber found the oldest segment intact while cleaning was paused.
   private final AtomicInteger retries = new AtomicInteger();
 
   private volatile @Nullable Pass sizePass;
   private volatile boolean hasReportedPadding;
 
-  /** The last segment of the latest pass that a full disk started. */
+  /// The last segment of the latest pass that a full disk started.
   private volatile long passEndSegment;
 
-  /** The live bytes when that pass began, or the maximum if the disk has had space since. */
+  /// The live bytes when that pass began, or the maximum if the disk has had space since.
   private volatile long liveBytesAtPass = Long.MAX_VALUE;
 
   SegmentCleaner(
@@ -104,11 +97,10 @@ final class SegmentCleaner {
     this.results = results;
   }
 
-  /**
-   * Takes the next step toward removing a corrupt segment. Called only by the scrubber.
-   *
-   * @return the groups whose corrupt entries cannot be copied, with the last index of those entries
-   */
+  /// Takes the next step toward removing a corrupt segment. Called only by the scrubber.
+  ///
+  /// @return the groups whose corrupt entries cannot be copied, with the last index of those
+  ///   entries
   Map<GroupId, Long> removeCorrupt(long segment) {
     corruptSegment = Math.max(corruptSegment, segment);
     sealIfActive(segment);
@@ -119,13 +111,13 @@ final class SegmentCleaner {
     return owners;
   }
 
-  /** Starts cleaning if needed, even if the last attempt could not read some entries. */
+  /// Starts cleaning if needed, even if the last attempt could not read some entries.
   void resume() {
     pausedAtSegment = 0;
     cleanIfNeeded();
   }
 
-  /** Retries a segment that could not be cleaned, because the scrubber has found it intact. */
+  /// Retries a segment that could not be cleaned, because the scrubber has found it intact.
   void onVerified(long segment) {
     if (pausedAtSegment == 0 || segment != segments.manifest().firstSegment()) {
       return;
@@ -143,7 +135,7 @@ final class SegmentCleaner {
     }
   }
 
-  /** Starts cleaning if needed and not already running. Callable from any thread. */
+  /// Starts cleaning if needed and not already running. Callable from any thread.
   void cleanIfNeeded() {
     boolean needsSpace = cleansForSpace();
     if ((cleansForSize() || segments.manifest().firstSegment() <= corruptSegment || needsSpace)
@@ -155,12 +147,10 @@ final class SegmentCleaner {
     }
   }
 
-  /**
-   * Returns whether to clean because the log exceeds its size limit. Copies need padding too, so a
-   * pass over all segments can end above the limit. If it freed nothing, the next one waits until
-   * it can gain enough to be worth the copying. Otherwise the cleaner would rewrite an idle log
-   * endlessly.
-   */
+  /// Returns whether to clean because the log exceeds its size limit. Copies need padding too, so a
+  /// pass over all segments can end above the limit. If it freed nothing, the next one waits until
+  /// it can gain enough to be worth the copying. Otherwise the cleaner would rewrite an idle log
+  /// endlessly.
   private boolean cleansForSize() {
     long live = contents.liveBytes.get();
     if (active.bytes() <= 2 * (live + segmentBytes)) {
@@ -193,7 +183,7 @@ final class SegmentCleaner {
     return false;
   }
 
-  /** Returns a number that grows with each byte that dies, and with the padding of new blocks. */
+  /// Returns a number that grows with each byte that dies, and with the padding of new blocks.
   private long garbageCreated() {
     return writer.replicaBytes() - contents.liveBytes.get();
   }
@@ -210,11 +200,9 @@ final class SegmentCleaner {
     }
   }
 
-  /**
-   * Returns whether to clean because the disk is full, and starts a pass over all segments if that
-   * is worthwhile. Another pass follows only after more records have died, so a log that is all
-   * live is not copied endlessly.
-   */
+  /// Returns whether to clean because the disk is full, and starts a pass over all segments if that
+  /// is worthwhile. Another pass follows only after more records have died, so a log that is all
+  /// live is not copied endlessly.
   private boolean cleansForSpace() {
     IOException shortage = writer.spaceShortage();
     if (shortage == null || !StorageException.isLackOfSpace(shortage)) {
@@ -253,7 +241,7 @@ final class SegmentCleaner {
     }
   }
 
-  /** Copies the next batch. Continues after an unreadable extent, to find all affected groups. */
+  /// Copies the next batch. Continues after an unreadable extent, to find all affected groups.
   private void copy(Deque<LiveExtent> live, boolean isFirst, boolean readableSoFar)
       throws IOException {
     boolean readable = readableSoFar;

@@ -34,10 +34,8 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The {@link RaftStorage} of one open group in a host directory. Everything except snapshots is
- * stored as records in the shared log.
- */
+/// The [RaftStorage] of one open group in a host directory. Everything except snapshots is stored
+/// as records in the shared log.
 final class SharedGroupStorage implements RaftStorage {
   private static final GuardedLogger LOG = GuardedLogger.of(SharedGroupStorage.class);
 
@@ -51,16 +49,14 @@ final class SharedGroupStorage implements RaftStorage {
   private final Ballot recoveredBallot;
   private final LogShape shape;
 
-  /**
-   * Rejects this replica's writes once it is closed or fenced as a restored copy. Other groups are
-   * unaffected.
-   */
+  /// Rejects this replica's writes once it is closed or fenced as a restored copy. Other groups are
+  /// unaffected.
   private final FailureLatch failureLatch = new FailureLatch();
 
-  /** The number of unfinished asynchronous writes of bootstrap state and boot IDs. */
+  /// The number of unfinished asynchronous writes of bootstrap state and boot IDs.
   private final AtomicInteger handshakeWrites = new AtomicInteger();
 
-  /** Keeps a completing write of the bootstrap state from undoing a concurrent fence. */
+  /// Keeps a completing write of the bootstrap state from undoing a concurrent fence.
   private final Object identityLock = new Object();
 
   private volatile Identity identity;
@@ -69,7 +65,7 @@ final class SharedGroupStorage implements RaftStorage {
   volatile Consumer<@Nullable String> cleanupListener = _ -> {};
   volatile Runnable queueListener = () -> {};
 
-  /** The last failure reported, kept for a listener that registers later. */
+  /// The last failure reported, kept for a listener that registers later.
   private volatile @Nullable IOException failure;
 
   private volatile long durableTerm;
@@ -96,10 +92,8 @@ final class SharedGroupStorage implements RaftStorage {
     this.baseIndex = shape.before().index();
   }
 
-  /**
-   * Prepares the group's storage for use. Resets the log if it lacks the newest snapshot's last
-   * entry, and waits for writes still pending from the last time that the group was open.
-   */
+  /// Prepares the group's storage for use. Resets the log if it lacks the newest snapshot's last
+  /// entry, and waits for writes still pending from the last time that the group was open.
   private void reconcile(@Nullable SnapshotMeta newest) throws IOException {
     // A node saves a term before any snapshot of that term, so a snapshot with a higher term means
     // that the stored term and vote are out of date (durability.md rule O2).
@@ -172,14 +166,12 @@ final class SharedGroupStorage implements RaftStorage {
     directory.fence(owner, why);
   }
 
-  /**
-   * Called when the replica {@code copy} turns out to be restored from an old copy of the
-   * directory. If this replica was restored with it, rejects all further writes. The caller holds
-   * {@code SharedLog.fenceLock}.
-   *
-   * @return whether the caller must notify this replica's node; false for {@code copy} itself,
-   *     whose node is already stopping
-   */
+  /// Called when the replica `copy` turns out to be restored from an old copy of the directory. If
+  /// this replica was restored with it, rejects all further writes. The caller holds
+  /// `SharedLog.fenceLock`.
+  ///
+  /// @return whether the caller must notify this replica's node; false for `copy` itself, whose
+  ///   node is already stopping
   boolean markFenced(Incarnation copy, String reason, IOException cause) {
     if (owner.high() != copy.high() || identity.fenced()) {
       return false;
@@ -197,11 +189,9 @@ final class SharedGroupStorage implements RaftStorage {
     }
   }
 
-  /**
-   * Builds a write of metadata, such as the term and vote. It completes only after a later block
-   * records that it was fsynced. Otherwise, if an acknowledged vote were corrupted on disk,
-   * recovery could take it for an interrupted write and silently drop it.
-   */
+  /// Builds a write of metadata, such as the term and vote. It completes only after a later block
+  /// records that it was fsynced. Otherwise, if an acknowledged vote were corrupted on disk,
+  /// recovery could take it for an interrupted write and silently drop it.
   private PendingWrite metadataWrite(RecordKind kind, byte[] content, Completion done) {
     return new PendingWrite(
         owner,
@@ -315,7 +305,7 @@ final class SharedGroupStorage implements RaftStorage {
     directory.appendListener.run();
   }
 
-  /** Merges consecutive batches into one record. */
+  /// Merges consecutive batches into one record.
   private void append(BlockBuilder block, List<EntryBatch> batches) {
     for (int from = 0, to = 1; from < batches.size(); to++) {
       if (to == batches.size()
@@ -362,10 +352,8 @@ final class SharedGroupStorage implements RaftStorage {
     return new PendingWrite(owner, 2 * RecordKind.HEADER_BYTES + begin.length, records, true, done);
   }
 
-  /**
-   * Discards entries up to {@code upTo} by queuing a record with the log's new start. There is no
-   * need to wait for that write, because the entries stay on disk until a later write is durable.
-   */
+  /// Discards entries up to `upTo` by queuing a record with the log's new start. There is no need
+  /// to wait for that write, because the entries stay on disk until a later write is durable.
   @Override
   public void compact(long upTo) {
     EntryId before = log.compactable(upTo);
@@ -521,7 +509,7 @@ final class SharedGroupStorage implements RaftStorage {
     }
   }
 
-  /** Ensures that the next opening of this group reads only metadata that is durable and final. */
+  /// Ensures that the next opening of this group reads only metadata that is durable and final.
   private void awaitHandshakeWrites() {
     if (handshakeWrites.get() > 0) {
       try {

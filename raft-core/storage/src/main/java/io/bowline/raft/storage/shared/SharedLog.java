@@ -45,33 +45,29 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An open data directory that all Raft groups of a host share. It has one lock, one write-ahead
- * log, and one manifest file that lists the log's segments (docs/design/durability.md).
- * Thread-safe; calls block on disk I/O.
- */
+/// An open data directory that all Raft groups of a host share. It has one lock, one write-ahead
+/// log, and one manifest file that lists the log's segments (docs/design/durability.md).
+/// Thread-safe; calls block on disk I/O.
 public final class SharedLog implements AutoCloseable {
   private static final GuardedLogger LOG = GuardedLogger.of(SharedLog.class);
   private static final String SNAPSHOTS = "snapshots";
   private static final int MANY_SEGMENTS = 32;
 
-  /** The heap that one group's batched write takes in the index until it is compacted. */
+  /// The heap that one group's batched write takes in the index until it is compacted.
   public static final int INDEX_BYTES_PER_WRITE = 28;
 
-  /**
-   * The dependencies of a shared log.
-   *
-   * @param writer writes and fsyncs blocks, and runs completions
-   * @param background runs the segment cleaner
-   * @param blockingWriter performs the writes that a caller waits for
-   */
+  /// The dependencies of a shared log.
+  ///
+  /// @param writer writes and fsyncs blocks, and runs completions
+  /// @param background runs the segment cleaner
+  /// @param blockingWriter performs the writes that a caller waits for
   public record Dependencies(
       Disk disk,
       Executor writer,
       Executor background,
       RandomGenerator random,
       Executor blockingWriter) {
-    /** For callers that are never interrupted: they perform their blocking writes themselves. */
+    /// For callers that are never interrupted: they perform their blocking writes themselves.
     public Dependencies(Disk disk, Executor writer, Executor background, RandomGenerator random) {
       this(disk, writer, background, random, Runnable::run);
     }
@@ -86,11 +82,9 @@ public final class SharedLog implements AutoCloseable {
   public final ReplicaList replicaList;
   final BootFile boots;
 
-  /**
-   * The write lock is held while fencing the directory's replicas because they were restored from
-   * an old copy. The read lock is held to open a replica or change its identity, so that no replica
-   * misses the fence or overwrites it.
-   */
+  /// The write lock is held while fencing the directory's replicas because they were restored from
+  /// an old copy. The read lock is held to open a replica or change its identity, so that no
+  /// replica misses the fence or overwrites it.
   final ReadWriteLock fenceLock = new ReentrantReadWriteLock();
 
   volatile Runnable appendListener = () -> {};
@@ -101,7 +95,7 @@ public final class SharedLog implements AutoCloseable {
   private final DirectoryLock lock;
   private final long segmentBytes;
 
-  /** The groups that are open, or are being opened or destroyed; guarded by itself. */
+  /// The groups that are open, or are being opened or destroyed; guarded by itself.
   private final Map<GroupId, Optional<SharedGroupStorage>> groupsInUse = new TreeMap<>();
 
   private final AtomicBoolean closed = new AtomicBoolean();
@@ -153,12 +147,10 @@ public final class SharedLog implements AutoCloseable {
             error -> opened().forEach(storage -> storage.cleanupListener.accept(error)));
   }
 
-  /**
-   * Creates the log, or recovers an existing one and assigns a new boot ID.
-   *
-   * @throws StorageException if the directory is in use, corrupt, or belongs to another node or
-   *     cluster
-   */
+  /// Creates the log, or recovers an existing one and assigns a new boot ID.
+  ///
+  /// @throws StorageException if the directory is in use, corrupt, or belongs to another node or
+  ///   cluster
   public static SharedLog open(
       Path directory,
       ClusterId cluster,
@@ -212,7 +204,7 @@ public final class SharedLog implements AutoCloseable {
     }
   }
 
-  /** Closes the log if the list cannot be updated. */
+  /// Closes the log if the list cannot be updated.
   private void updateReplicaList() throws IOException {
     try {
       segments.reserve.run(() -> replicaList.update(contents, segments.manifest()));
@@ -231,7 +223,7 @@ public final class SharedLog implements AutoCloseable {
             cluster, node, random.nextLong(), Identity.Starts.first(nonce), 1, 0, 0);
   }
 
-  /** Returns whether {@code directory} has an identity file. Writes nothing. */
+  /// Returns whether `directory` has an identity file. Writes nothing.
   public static boolean exists(Disk disk, Path directory) throws StorageException {
     try {
       return disk.exists(directory.resolve(SharedLogManifest.NAME));
@@ -240,7 +232,7 @@ public final class SharedLog implements AutoCloseable {
     }
   }
 
-  /** Reads and checks the identity file; returns null if the directory is new. */
+  /// Reads and checks the identity file; returns null if the directory is new.
   private static @Nullable SharedLogManifest readManifest(
       Disk disk, Path directory, ClusterId cluster, NodeId node) throws IOException {
     if (!exists(disk, directory)) {
@@ -262,10 +254,8 @@ public final class SharedLog implements AutoCloseable {
     return found;
   }
 
-  /**
-   * Marks the replica {@code copy}, which was restored from an old copy of this directory, as
-   * unusable. Does the same for every replica restored with it, whether open or not.
-   */
+  /// Marks the replica `copy`, which was restored from an old copy of this directory, as unusable.
+  /// Does the same for every replica restored with it, whether open or not.
   void fence(Incarnation copy, String reason) throws StorageException {
     fenceLock.writeLock().lock();
     try {
@@ -281,10 +271,8 @@ public final class SharedLog implements AutoCloseable {
     }
   }
 
-  /**
-   * Stops the open replicas that were restored from the same old copy of the directory as {@code
-   * copy}. All of them reject writes before the first failure listener is called.
-   */
+  /// Stops the open replicas that were restored from the same old copy of the directory as `copy`.
+  /// All of them reject writes before the first failure listener is called.
   private void stopFencedReplicas(Incarnation copy, String reason) {
     IOException cause = new StorageException("the host directory is fenced: " + reason);
     List<SharedGroupStorage> toNotify = new ArrayList<>();
@@ -296,37 +284,35 @@ public final class SharedLog implements AutoCloseable {
     toNotify.forEach(storage -> storage.failed(cause));
   }
 
-  /** Returns the IDs of all stored groups, open or not. */
+  /// Returns the IDs of all stored groups, open or not.
   public SortedSet<GroupId> groups() {
     return new TreeSet<>(contents.groups().keySet());
   }
 
-  /** Returns whether the group is stored, without the copy that {@link #groups} makes. */
+  /// Returns whether the group is stored, without the copy that [#groups] makes.
   public boolean holds(GroupId group) {
     return contents.group(group) != null;
   }
 
-  /** Returns the storage provider for a group, which need not exist yet. */
+  /// Returns the storage provider for a group, which need not exist yet.
   public StorageProvider storageProvider(GroupId group) {
     return new SharedStorageProvider(this, group, Integer.MAX_VALUE);
   }
 
-  /** Returns whether the provider is backed by a shared log. */
+  /// Returns whether the provider is backed by a shared log.
   public static boolean isShared(@Nullable StorageProvider place) {
     return place instanceof SharedStorageProvider;
   }
 
-  /**
-   * Runs {@code listener} whenever a log write of this storage moves up in the queue of a shared
-   * log. The listener must not block. Does nothing for any other storage.
-   */
+  /// Runs `listener` whenever a log write of this storage moves up in the queue of a shared log.
+  /// The listener must not block. Does nothing for any other storage.
   public static void onQueueAdvanced(RaftStorage storage, Runnable listener) {
     if (storage instanceof SharedGroupStorage shared) {
       shared.queueListener = listener;
     }
   }
 
-  /** Lists the manifest and the segments for the scrubber. Does not block. */
+  /// Lists the manifest and the segments for the scrubber. Does not block.
   public List<StoredFile> storedFiles() {
     List<StoredFile> files = new ArrayList<>();
     files.add(
@@ -345,31 +331,29 @@ public final class SharedLog implements AutoCloseable {
     return new SharedSegmentCheck(segments, active, cleaner, number);
   }
 
-  /** Sets the listener for segments whose entries could not be read. It must not block. */
+  /// Sets the listener for segments whose entries could not be read. It must not block.
   public void onFailedRead(Consumer<StoredFile> listener) {
     segments.failedReadListener = number -> listener.accept(segmentCheck(number));
   }
 
-  /** Sets the listener for each write of a group's entries. It must not block. */
+  /// Sets the listener for each write of a group's entries. It must not block.
   public void onAppend(Runnable listener) {
     appendListener = listener;
   }
 
-  /** Sets the listener for each block that becomes durable. It must not block. */
+  /// Sets the listener for each block that becomes durable. It must not block.
   public void onDurable(Runnable listener) {
     durableListener = listener;
   }
 
-  /** Returns whether the log is open, and durable beyond the block that its manifest records. */
+  /// Returns whether the log is open, and durable beyond the block that its manifest records.
   public boolean hasUnsavedLogEnd() {
     return isWritable() && commitWriter.durableBlock() > segments.manifest().durableBlock();
   }
 
-  /**
-   * Records in the manifest how far the log is durable (durability.md rule D-c). The writer's lock
-   * is not held, so only a segment roll waits for this. A shortage postpones the save. The log
-   * fails if another process has taken the directory.
-   */
+  /// Records in the manifest how far the log is durable (durability.md rule D-c). The writer's lock
+  /// is not held, so only a segment roll waits for this. A shortage postpones the save. The log
+  /// fails if another process has taken the directory.
   public void saveLogEnd() {
     try {
       if (hasUnsavedLogEnd()) {
@@ -382,43 +366,41 @@ public final class SharedLog implements AutoCloseable {
     }
   }
 
-  /** Returns the heap that each stored group takes in the log's index, in bytes. */
+  /// Returns the heap that each stored group takes in the log's index, in bytes.
   public Map<GroupId, Long> indexBytes() {
     Map<GroupId, Long> bytes = new TreeMap<>();
     contents.groups().forEach((group, log) -> bytes.put(group, log.heapBytes()));
     return bytes;
   }
 
-  /** Returns the groups whose storage is open. */
+  /// Returns the groups whose storage is open.
   public List<GroupId> openGroups() {
     return opened().stream().map(storage -> storage.identity().group()).toList();
   }
 
-  /** Returns false once the log has been closed or a write has failed. */
+  /// Returns false once the log has been closed or a write has failed.
   public boolean isWritable() {
     return commitWriter.failure() == null;
   }
 
-  /** Returns whether writes are waiting for disk space or file descriptors. */
+  /// Returns whether writes are waiting for disk space or file descriptors.
   public boolean isShortOfSpace() {
     return commitWriter.spaceShortage() != null;
   }
 
-  /** Returns the total size of all segments. */
+  /// Returns the total size of all segments.
   public long bytes() {
     return active.bytes();
   }
 
-  /** Returns the size of the records that have not been compacted or superseded. */
+  /// Returns the size of the records that have not been compacted or superseded.
   public long liveBytes() {
     return contents.liveBytes.get();
   }
 
-  /**
-   * Permanently deletes a group, if it exists. Its ID can then be reused.
-   *
-   * @throws StorageException if the group is open or the deletion could not be made durable
-   */
+  /// Permanently deletes a group, if it exists. Its ID can then be reused.
+  ///
+  /// @throws StorageException if the group is open or the deletion could not be made durable
   public void destroy(GroupId group) throws StorageException {
     acquire(group);
     try {
@@ -440,7 +422,7 @@ public final class SharedLog implements AutoCloseable {
     }
   }
 
-  /** Runs a repeatable write to this directory, releasing the disk reserve if the disk is full. */
+  /// Runs a repeatable write to this directory, releasing the disk reserve if the disk is full.
   public void runWithReserve(Completion.Action write) throws StorageException {
     try {
       segments.reserve.run(write);
@@ -449,9 +431,7 @@ public final class SharedLog implements AutoCloseable {
     }
   }
 
-  /**
-   * Every start adds a segment, and a crash loop may never reach the write that starts cleaning.
-   */
+  /// Every start adds a segment, and a crash loop may never reach the write that starts cleaning.
   private void cleanAfterManyStarts() {
     SharedLogManifest manifest = segments.manifest();
     if (manifest.newestSegment() - manifest.firstSegment() >= MANY_SEGMENTS) {
@@ -519,7 +499,7 @@ public final class SharedLog implements AutoCloseable {
     }
   }
 
-  /** Fails pending writes, records the last durable block and releases the lock. Idempotent. */
+  /// Fails pending writes, records the last durable block and releases the lock. Idempotent.
   @Override
   public void close() {
     if (closed.getAndSet(true)) {

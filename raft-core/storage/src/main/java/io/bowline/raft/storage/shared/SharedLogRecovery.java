@@ -18,18 +18,16 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
-/**
- * Crash recovery for the shared log. It verifies the log first. Then it copies the blocks not known
- * to be durable into a new segment and adds that segment to the manifest (durability.md,
- * host-directory rules D1 to D3). A crash before the manifest is written leaves the log unchanged.
- * Not thread-safe.
- */
+/// Crash recovery for the shared log. It verifies the log first. Then it copies the blocks not
+/// known to be durable into a new segment and adds that segment to the manifest (durability.md,
+/// host-directory rules D1 to D3). A crash before the manifest is written leaves the log unchanged.
+/// Not thread-safe.
 public final class SharedLogRecovery {
   private final SegmentFiles segments;
   private final SharedLogManifest manifest;
   private final SharedLogReplayer replay = new SharedLogReplayer();
 
-  /** The highest block that a header or the manifest records as durable. */
+  /// The highest block that a header or the manifest records as durable.
   private long proven;
 
   private long lastIntact;
@@ -37,25 +35,23 @@ public final class SharedLogRecovery {
   private long tornBytes;
   private boolean inPlace;
 
-  /** Intact blocks that are not known to be durable. */
+  /// Intact blocks that are not known to be durable.
   private final List<BlockHeader> unproven = new ArrayList<>();
 
-  /**
-   * Prepares to recover the given segment files. Their manifest must already include the current
-   * start of the host. In a new directory, the manifest's newest segment number is 0.
-   */
+  /// Prepares to recover the given segment files. Their manifest must already include the current
+  /// start of the host. In a new directory, the manifest's newest segment number is 0.
   public SharedLogRecovery(SegmentFiles segments) {
     this.segments = segments;
     this.manifest = segments.manifest();
   }
 
-  /** Like {@link #read}, for a reader that will not call {@link #reopen}, so no block moves. */
+  /// Like [#read], for a reader that will not call [#reopen], so no block moves.
   public LiveRecordIndex readInPlace() throws IOException {
     inPlace = true;
     return read();
   }
 
-  /** Verifies and indexes the log without writing. */
+  /// Verifies and indexes the log without writing.
   LiveRecordIndex read() throws IOException {
     requireNothingNewer();
     try {
@@ -77,11 +73,9 @@ public final class SharedLogRecovery {
     }
   }
 
-  /**
-   * Throws if there are segment files newer than those that the manifest lists, which means that
-   * the manifest is out of date. One unused extra file is allowed, because a crash can occur
-   * between creating a segment and listing it.
-   */
+  /// Throws if there are segment files newer than those that the manifest lists, which means that
+  /// the manifest is out of date. One unused extra file is allowed, because a crash can occur
+  /// between creating a segment and listing it.
   private void requireNothingNewer() throws IOException {
     String next = SegmentFiles.name(manifest.newestSegment() + 1);
     for (String name : segments.disk.list(segments.directory.resolve(SegmentFiles.LOG))) {
@@ -134,10 +128,8 @@ public final class SharedLogRecovery {
     }
   }
 
-  /**
-   * Scans the newest segment file. An invalid block is corruption if any block header records that
-   * it was fsynced. Otherwise it is a write that a crash interrupted, and is dropped.
-   */
+  /// Scans the newest segment file. An invalid block is corruption if any block header records that
+  /// it was fsynced. Otherwise it is a write that a crash interrupted, and is dropped.
   private void scanTail(SegmentHeader header) throws IOException {
     lastIntact = header.firstBlock() - 1;
     proven = Math.max(lastIntact, manifest.durableBlock());
@@ -218,10 +210,8 @@ public final class SharedLogRecovery {
         List.of());
   }
 
-  /**
-   * Starts a new segment with copies of the blocks not known to be durable, because they may exist
-   * only in the page cache (durability.md rule D-h).
-   */
+  /// Starts a new segment with copies of the blocks not known to be durable, because they may exist
+  /// only in the page cache (durability.md rule D-h).
   ActiveSegment reopen(long segmentBytes, LongSupplier liveBytes, RandomGenerator random)
       throws IOException {
     // A killed process may have renamed the manifest without an fsync. If a power cut undid that
@@ -269,7 +259,7 @@ public final class SharedLogRecovery {
     return end;
   }
 
-  /** Deletes segments that were removed from the manifest but are still on disk. */
+  /// Deletes segments that were removed from the manifest but are still on disk.
   private void removeLeftOver() throws IOException {
     Path log = segments.directory.resolve(SegmentFiles.LOG);
     for (String name : segments.disk.list(log)) {

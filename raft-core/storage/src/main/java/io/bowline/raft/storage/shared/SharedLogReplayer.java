@@ -17,14 +17,12 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/** Builds a {@link LiveRecordIndex} by replaying records in log order. */
+/// Builds a [LiveRecordIndex] by replaying records in log order.
 final class SharedLogReplayer {
   private final LiveRecordIndex contents = new LiveRecordIndex();
   private final Map<Incarnation, GroupLogReplayer> groups = new LinkedHashMap<>();
 
-  /**
-   * Replays a block's records. The position is where the block is, or where recovery will copy it.
-   */
+  /// Replays a block's records. The position is where the block is, or where recovery will copy it.
   void replayBlock(ByteBuffer records, long logPosition) throws CorruptFrameException {
     while (records.hasRemaining()) {
       RecordKind kind = RecordKind.of(records.getInt());
@@ -70,11 +68,9 @@ final class SharedLogReplayer {
     return groups.computeIfAbsent(owner, _ -> new GroupLogReplayer());
   }
 
-  /**
-   * Returns the finished index.
-   *
-   * @throws IllegalArgumentException if the records are inconsistent
-   */
+  /// Returns the finished index.
+  ///
+  /// @throws IllegalArgumentException if the records are inconsistent
   LiveRecordIndex contents(SharedLogManifest manifest) {
     LatestMetadataRecords values = contents.metadata;
     Set<Incarnation> knownPeers = new LinkedHashSet<>();

@@ -14,14 +14,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Map;
 
-/**
- * Verifies one segment of an open shared log, including the records that are no longer needed,
- * because a start refuses any corrupt block.
- *
- * <p>The cleaner removes a corrupt segment. It copies metadata from memory, and verifies each
- * record of entries by itself, so only a group whose own entries are corrupt has to take a
- * snapshot.
- */
+/// Verifies one segment of an open shared log, including the records that are no longer needed,
+/// because a start refuses any corrupt block.
+///
+/// The cleaner removes a corrupt segment. It copies metadata from memory, and verifies each record
+/// of entries by itself, so only a group whose own entries are corrupt has to take a snapshot.
 record SharedSegmentCheck(
     SegmentFiles segments, ActiveSegment active, SegmentCleaner cleaner, long number)
     implements StoredFile {
@@ -75,10 +72,8 @@ record SharedSegmentCheck(
     return new Verified(at, true);
   }
 
-  /**
-   * Returns this sealed segment's last block, which the next segment's header records. Returns 0 if
-   * that header is lost, because the repair of the next segment removes this one too.
-   */
+  /// Returns this sealed segment's last block, which the next segment's header records. Returns 0
+  /// if that header is lost, because the repair of the next segment removes this one too.
   private long lastBlock() throws IOException {
     try (DiskFile file = segments.disk.open(segments.path(number + 1))) {
       SegmentHeader next = SegmentHeader.read(file);
@@ -93,7 +88,7 @@ record SharedSegmentCheck(
     return cleaner.removeCorrupt(number);
   }
 
-  /** Combines small reads into ones that are large enough to bypass the page cache. */
+  /// Combines small reads into ones that are large enough to bypass the page cache.
   private static final class BufferedFile extends ForwardingDiskFile {
     private final ByteBuffer buffer = ByteBuffer.allocate(MIN_READ_BYTES);
     private long start;

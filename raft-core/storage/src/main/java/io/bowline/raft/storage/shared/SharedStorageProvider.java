@@ -23,10 +23,10 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Creates or opens one group's storage in a host directory. */
+/// Creates or opens one group's storage in a host directory.
 record SharedStorageProvider(SharedLog directory, GroupId group, int applicationLevel)
     implements StorageProvider {
-  /** Creates or looks up the group's log index. */
+  /// Creates or looks up the group's log index.
   private interface IndexSupplier {
     GroupLogIndex open() throws IOException;
   }

@@ -1,7 +1,5 @@
-/**
- * The write-ahead log shared by all groups of a host directory (docs/design/durability.md). Start
- * with {@code SharedLog}.
- */
+/// The write-ahead log shared by all groups of a host directory (docs/design/durability.md). Start
+/// with `SharedLog`.
 @NullMarked
 package io.bowline.raft.storage.shared;
 

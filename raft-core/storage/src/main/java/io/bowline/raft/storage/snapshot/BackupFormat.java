@@ -17,47 +17,42 @@ import java.nio.file.Path;
 import java.util.function.UnaryOperator;
 import java.util.zip.CRC32C;
 
-/**
- * The backup stream format: a header, a snapshot file and a checksum of both
- * (docs/design/formats.md). The extra checksum is needed because the snapshot's own checksums
- * exclude its padding.
- */
+/// The backup stream format: a header, a snapshot file and a checksum of both
+/// (docs/design/formats.md). The extra checksum is needed because the snapshot's own checksums
+/// exclude its padding.
 public final class BackupFormat {
   // The magic number is ASCII "BOWBACK1", read as little-endian.
   private static final long MAGIC = 0x314b434142574f42L;
   private static final int VERSION = 1;
 
-  /**
-   * The oldest backup format version that can be restored. Never raise it, because backups written
-   * by earlier releases must stay readable.
-   */
+  /// The oldest backup format version that can be restored. Never raise it, because backups written
+  /// by earlier releases must stay readable.
   private static final int MIN_VERSION = 1;
 
   private static final int HEADER_BYTES = 24;
   private static final int HEADER_CRC_AT = 20;
   private static final String TEMP = "backup.tmp";
 
-  /** A backup's first bytes identify it, because they include its snapshot's random ID. */
+  /// A backup's first bytes identify it, because they include its snapshot's random ID.
   public static final int HEAD_BYTES = HEADER_BYTES + SnapshotChunkHeader.HEADER_BYTES;
 
   private BackupFormat() {}
 
-  /** Returns whether the backup of this snapshot begins with these {@link #HEAD_BYTES}. */
+  /// Returns whether the backup of this snapshot begins with these [#HEAD_BYTES].
   public static boolean beginsWith(SnapshotReader snapshot, byte[] head) throws IOException {
     ByteBuffer expected = ByteBuffer.wrap(head, HEADER_BYTES, HEAD_BYTES - HEADER_BYTES);
     return snapshot.chunk(0).view().slice().limit(expected.remaining()).equals(expected);
   }
 
-  /** Receives the bytes of a backup. */
+  /// Receives the bytes of a backup.
   @FunctionalInterface
   public interface Sink {
-    /** Consumes the next bytes. The sink may keep the array. */
+    /// Consumes the next bytes. The sink may keep the array.
     void write(byte[] bytes) throws IOException;
   }
 
-  /**
-   * Writes a snapshot as a backup, verifying each chunk first. Returns the number of bytes written.
-   */
+  /// Writes a snapshot as a backup, verifying each chunk first. Returns the number of bytes
+  /// written.
   public static long write(SnapshotReader snapshot, Sink sink) throws IOException {
     snapshot.requireFull();
     CRC32C crc = new CRC32C();
@@ -79,21 +74,19 @@ public final class BackupFormat {
     return HEADER_BYTES + snapshot.bytes() + Integer.BYTES;
   }
 
-  /**
-   * Imports a backup as a snapshot of a new group, dropping its client sessions. Temporarily needs
-   * twice the backup's size on disk.
-   *
-   * @param directory the snapshot directory; the caller must clean it up after a failure
-   * @param newMetadata maps the backup's metadata to that of the new snapshot
-   * @throws IOException if the backup is corrupt or has a newer format
-   */
+  /// Imports a backup as a snapshot of a new group, dropping its client sessions. Temporarily needs
+  /// twice the backup's size on disk.
+  ///
+  /// @param directory the snapshot directory; the caller must clean it up after a failure
+  /// @param newMetadata maps the backup's metadata to that of the new snapshot
+  /// @throws IOException if the backup is corrupt or has a newer format
   public static SnapshotMeta adopt(
       InputStream backup, Disk disk, Path directory, UnaryOperator<SnapshotMeta> newMetadata)
       throws IOException {
     return adopt(backup, disk, directory, newMetadata, false);
   }
 
-  /** Like {@link #adopt}, but keeps the client sessions, so that later entries can be replayed. */
+  /// Like [#adopt], but keeps the client sessions, so that later entries can be replayed.
   public static SnapshotMeta adoptWithSessions(
       DiskFile backup, Disk disk, Path directory, UnaryOperator<SnapshotMeta> newMetadata)
       throws IOException {
@@ -131,11 +124,9 @@ public final class BackupFormat {
     return meta;
   }
 
-  /**
-   * Verifies every checksum of a backup file without restoring it, and returns its metadata.
-   *
-   * @throws IOException if the backup is unreadable, corrupt or has a newer format
-   */
+  /// Verifies every checksum of a backup file without restoring it, and returns its metadata.
+  ///
+  /// @throws IOException if the backup is unreadable, corrupt or has a newer format
   public static SnapshotMeta verify(Disk disk, Path backup) throws IOException {
     try (DiskFile file = disk.open(backup)) {
       unpack(streamOf(file), (_, _) -> {});
@@ -145,7 +136,7 @@ public final class BackupFormat {
     }
   }
 
-  /** Checks only a backup's header, and that the file has the length that the header gives. */
+  /// Checks only a backup's header, and that the file has the length that the header gives.
   public static void verifyLength(Disk disk, Path backup) throws IOException {
     try (DiskFile file = disk.open(backup)) {
       long snapshotBytes = length(littleEndian(readExactly(streamOf(file), HEADER_BYTES)));
@@ -158,12 +149,10 @@ public final class BackupFormat {
     }
   }
 
-  /**
-   * Returns a reader of the snapshot inside a backup file, which the caller keeps open and closes.
-   * Call {@link #verify} first, because the reader checks only the chunks that it reads.
-   *
-   * @throws IOException if the snapshot's metadata is unreadable or corrupt
-   */
+  /// Returns a reader of the snapshot inside a backup file, which the caller keeps open and closes.
+  /// Call [#verify] first, because the reader checks only the chunks that it reads.
+  ///
+  /// @throws IOException if the snapshot's metadata is unreadable or corrupt
   public static SnapshotReader snapshotIn(DiskFile file) throws IOException {
     DiskFile snapshot =
         new ForwardingDiskFile(file) {
@@ -201,7 +190,7 @@ public final class BackupFormat {
     };
   }
 
-  /** Receives the parts of the snapshot file inside a backup. */
+  /// Receives the parts of the snapshot file inside a backup.
   private interface SnapshotSink {
     void write(ByteBuffer bytes, long offset) throws IOException;
   }

@@ -14,18 +14,17 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What a replica must remember about its state across restarts: that a restore is incomplete, that
- * a majority outvoted it, and which entries it has never applied. Each mark is an empty file in the
- * snapshot directory. The node and the offline tools use them; a custom storage calls no method.
- *
- * <p>Thread-safe; changes block on disk I/O.
- */
+/// What a replica must remember about its state across restarts: that a restore is incomplete, that
+/// a majority outvoted it, and which entries it has never applied. Each mark is an empty file in
+/// the snapshot directory. The node and the offline tools use them; a custom storage calls no
+/// method.
+///
+/// Thread-safe; changes block on disk I/O.
 public final class ReplicaMarks {
-  /** An empty file that exists while a durable state machine's records cannot be trusted. */
+  /// An empty file that exists while a durable state machine's records cannot be trusted.
   private static final String RESTORING = "restoring";
 
-  /** The name of an empty file: the bootstrap ID, and the index that a majority disputed. */
+  /// The name of an empty file: the bootstrap ID, and the index that a majority disputed.
   private static final Pattern OUTVOTED = Pattern.compile("outvoted-([0-9a-f]{32})-([0-9]{1,18})");
 
   private final Disk disk;
@@ -33,10 +32,10 @@ public final class ReplicaMarks {
   private boolean closed;
   private boolean restoring;
 
-  /** Normally at most one, but a crash or a failed deletion can leave more. */
+  /// Normally at most one, but a crash or a failed deletion can leave more.
   private final List<UnappliedMarker> unappliedMarkers = new ArrayList<>();
 
-  /** The names of the files that match {@link #OUTVOTED}, or that a failed call may have left. */
+  /// The names of the files that match [#OUTVOTED], or that a failed call may have left.
   private final Set<String> outvotedMarkers = new LinkedHashSet<>();
 
   ReplicaMarks(Disk disk, Path directory, List<String> fileNames) {
@@ -54,22 +53,18 @@ public final class ReplicaMarks {
     }
   }
 
-  /**
-   * Tells whether the restore marker exists.
-   *
-   * @return true if a durable state machine's content must be replaced by a snapshot before use
-   */
+  /// Tells whether the restore marker exists.
+  ///
+  /// @return true if a durable state machine's content must be replaced by a snapshot before use
   public synchronized boolean isRestoring() {
     return restoring;
   }
 
-  /**
-   * Durably creates or deletes the restore marker. It is kept outside the state machine's database,
-   * because a restore may overwrite everything there. Idempotent.
-   *
-   * @param exists whether the marker must exist
-   * @throws StorageException if I/O fails or the storage is closed
-   */
+  /// Durably creates or deletes the restore marker. It is kept outside the state machine's
+  /// database, because a restore may overwrite everything there. Idempotent.
+  ///
+  /// @param exists whether the marker must exist
+  /// @throws StorageException if I/O fails or the storage is closed
   public synchronized void setRestoring(boolean exists) throws StorageException {
     requireOpen();
     Path marker = directory.resolve(RESTORING);
@@ -86,21 +81,17 @@ public final class ReplicaMarks {
     }
   }
 
-  /**
-   * Returns the stored statement about the entries that this replica has not applied.
-   *
-   * @return the marker, which may be from an earlier start, or null if there is none
-   */
+  /// Returns the stored statement about the entries that this replica has not applied.
+  ///
+  /// @return the marker, which may be from an earlier start, or null if there is none
   public synchronized @Nullable UnappliedMarker unappliedMarker() {
     return unappliedMarkers.isEmpty() ? null : unappliedMarkers.getLast();
   }
 
-  /**
-   * Durably replaces or deletes the {@link #unappliedMarker}.
-   *
-   * @param marker the new marker, or null for none
-   * @throws StorageException if I/O fails or the storage is closed
-   */
+  /// Durably replaces or deletes the [#unappliedMarker].
+  ///
+  /// @param marker the new marker, or null for none
+  /// @throws StorageException if I/O fails or the storage is closed
   public synchronized void setUnappliedMarker(@Nullable UnappliedMarker marker)
       throws StorageException {
     requireOpen();
@@ -120,13 +111,11 @@ public final class ReplicaMarks {
     }
   }
 
-  /**
-   * Tells whether this replica is marked as outvoted. A recovery voids the mark, because it makes
-   * the survivor's state that of a group with another bootstrap ID.
-   *
-   * @param bootstrapId the group's current bootstrap ID
-   * @return the index at which a majority differed from this replica, or 0 if there is no mark
-   */
+  /// Tells whether this replica is marked as outvoted. A recovery voids the mark, because it makes
+  /// the survivor's state that of a group with another bootstrap ID.
+  ///
+  /// @param bootstrapId the group's current bootstrap ID
+  /// @return the index at which a majority differed from this replica, or 0 if there is no mark
   public synchronized long outvotedIndex(FoundingId bootstrapId) {
     return outvotedMarkers.stream()
         .map(OUTVOTED::matcher)
@@ -136,13 +125,11 @@ public final class ReplicaMarks {
         .orElse(0);
   }
 
-  /**
-   * Durably sets the {@link #outvotedIndex}. Idempotent.
-   *
-   * @param bootstrapId the group's current bootstrap ID
-   * @param index the index, or 0 to delete the mark
-   * @throws StorageException if I/O fails or the storage is closed
-   */
+  /// Durably sets the [#outvotedIndex]. Idempotent.
+  ///
+  /// @param bootstrapId the group's current bootstrap ID
+  /// @param index the index, or 0 to delete the mark
+  /// @throws StorageException if I/O fails or the storage is closed
   public synchronized void setOutvotedIndex(FoundingId bootstrapId, long index)
       throws StorageException {
     requireOpen();

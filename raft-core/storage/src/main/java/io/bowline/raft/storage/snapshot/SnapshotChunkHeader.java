@@ -11,27 +11,24 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The header of one chunk of a snapshot file (docs/design/formats.md). It includes the snapshot ID
- * and the chunk's offset, so a misplaced chunk or one from another snapshot is detected.
- *
- * @param compression the {@link SnapshotCompression#code} of a state chunk; otherwise 0
- * @param payloadBytes the payload size; the chunk is zero-padded to a multiple of {@link
- *     #ALIGNMENT}
- */
+/// The header of one chunk of a snapshot file (docs/design/formats.md). It includes the snapshot ID
+/// and the chunk's offset, so a misplaced chunk or one from another snapshot is detected.
+///
+/// @param compression the [SnapshotCompression#code] of a state chunk; otherwise 0
+/// @param payloadBytes the payload size; the chunk is zero-padded to a multiple of [#ALIGNMENT]
 record SnapshotChunkHeader(
     Kind kind, int compression, SnapshotId id, long position, int payloadBytes, int payloadCrc) {
-  /** The sections of a snapshot, in file order. */
+  /// The sections of a snapshot, in file order.
   enum Kind {
-    /** Replaces {@link #META} in a metadata snapshot, where only the footer follows it. */
+    /// Replaces [#META] in a metadata snapshot, where only the footer follows it.
     META_ONLY(5),
-    /** The snapshot's metadata. Always exactly one chunk, at the start. */
+    /// The snapshot's metadata. Always exactly one chunk, at the start.
     META(1),
-    /** A part of the client session table. */
+    /// A part of the client session table.
     SESSIONS(2),
-    /** A part of the state machine's state. */
+    /// A part of the state machine's state.
     STATE(3),
-    /** The footer, with the total sizes of the sessions and the state. */
+    /// The footer, with the total sizes of the sessions and the state.
     END(4);
 
     private final int code;
@@ -53,7 +50,7 @@ record SnapshotChunkHeader(
   static final int ALIGNMENT = 4096;
   static final int HEADER_BYTES = 64;
 
-  /** The maximum chunk size, including the header. */
+  /// The maximum chunk size, including the header.
   static final int MAX_CHUNK_BYTES = 256 << 10;
 
   static final int MAX_PAYLOAD_BYTES = MAX_CHUNK_BYTES - HEADER_BYTES;
@@ -61,25 +58,23 @@ record SnapshotChunkHeader(
   private static final long MAGIC = 0x3150414e53574f42L;
   private static final int VERSION = 1;
 
-  /**
-   * The oldest file format version that a node opens. Never raise it, because files written by
-   * earlier releases must stay readable.
-   */
+  /// The oldest file format version that a node opens. Never raise it, because files written by
+  /// earlier releases must stay readable.
   private static final int MIN_VERSION = 1;
 
   private static final int CRC_AT = HEADER_BYTES - 4;
 
-  /** Returns the total size of header, payload and padding. */
+  /// Returns the total size of header, payload and padding.
   static int paddedBytes(int payloadBytes) {
     return (HEADER_BYTES + payloadBytes + ALIGNMENT - 1) & -ALIGNMENT;
   }
 
-  /** Returns the file offset of the next chunk. */
+  /// Returns the file offset of the next chunk.
   long end() {
     return position + paddedBytes(payloadBytes);
   }
 
-  /** Writes the header at the start of the buffer, without moving its position. */
+  /// Writes the header at the start of the buffer, without moving its position.
   void encode(ByteBuffer out, CRC32C crc) {
     out.putLong(0, MAGIC).putInt(8, VERSION).putInt(12, kind.code);
     out.putLong(16, id.high()).putLong(24, id.low()).putLong(32, position);
@@ -87,11 +82,9 @@ record SnapshotChunkHeader(
     out.putInt(CRC_AT, FieldCodec.checksum(out, 0, CRC_AT, crc));
   }
 
-  /**
-   * Decodes the chunk at the start of the buffer and verifies its payload.
-   *
-   * @param found the number of valid bytes in the buffer
-   */
+  /// Decodes the chunk at the start of the buffer and verifies its payload.
+  ///
+  /// @param found the number of valid bytes in the buffer
   static SnapshotChunkHeader decode(ByteBuffer in, int found, long position, CRC32C crc)
       throws IOException {
     if (found < HEADER_BYTES) {

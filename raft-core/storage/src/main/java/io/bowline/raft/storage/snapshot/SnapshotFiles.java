@@ -32,33 +32,29 @@ import java.util.function.ToLongFunction;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The snapshot store in {@code DIR/snapshots}. Each snapshot is one file, named after the index and
- * term of its last entry. A file is published under that name only after it has been fsynced and,
- * unless it is a copy for a peer, read back and verified (durability.md rule F7). The newest two
- * snapshots are retained, as is any intact one that is being read.
- *
- * <p>A <em>metadata snapshot</em> only describes a log prefix that the state machine's database has
- * synced (durability.md rule F8). It counts as one of the two. The newest <em>full</em> snapshot is
- * retained in addition, until {@link #discardFull} deletes it.
- *
- * <p>This class is the only way to store snapshots, so a custom {@code RaftStorage} needs a
- * directory too. It creates one instance while it holds its lock, calls {@link #settle} and {@link
- * #newest} as {@code StorageProvider.resume} describes, and calls {@link #close} when it closes.
- * The node calls the other methods.
- *
- * <p>Thread-safe; calls block on disk I/O.
- */
+/// The snapshot store in `DIR/snapshots`. Each snapshot is one file, named after the index and term
+/// of its last entry. A file is published under that name only after it has been fsynced and,
+/// unless it is a copy for a peer, read back and verified (durability.md rule F7). The newest two
+/// snapshots are retained, as is any intact one that is being read.
+///
+/// A *metadata snapshot* only describes a log prefix that the state machine's database has synced
+/// (durability.md rule F8). It counts as one of the two. The newest *full* snapshot is retained in
+/// addition, until [#discardFull] deletes it.
+///
+/// This class is the only way to store snapshots, so a custom `RaftStorage` needs a directory too.
+/// It creates one instance while it holds its lock, calls [#settle] and [#newest] as
+/// `StorageProvider.resume` describes, and calls [#close] when it closes. The node calls the other
+/// methods.
+///
+/// Thread-safe; calls block on disk I/O.
 public final class SnapshotFiles {
-  /** The name of the snapshot subdirectory. */
+  /// The name of the snapshot subdirectory.
   public static final String DIRECTORY = "snapshots";
 
   private static final GuardedLogger LOG = GuardedLogger.of(SnapshotFiles.class);
 
-  /**
-   * The number of snapshots kept. The older one is the fallback if the newest is corrupt, so the
-   * log entries after it are kept too.
-   */
+  /// The number of snapshots kept. The older one is the fallback if the newest is corrupt, so the
+  /// log entries after it are kept too.
   private static final int RETAINED_SNAPSHOTS = 2;
 
   private static final String TEMP = "new.tmp";
@@ -71,18 +67,18 @@ public final class SnapshotFiles {
   private final SnapshotReceiver receiver;
   private final ReplicaMarks marks;
 
-  /** The snapshot file names, oldest first. */
+  /// The snapshot file names, oldest first.
   private final List<String> names = new ArrayList<>();
 
   private final Set<String> damaged = new LinkedHashSet<>();
 
-  /** Snapshots that this process has read and verified completely. */
+  /// Snapshots that this process has read and verified completely.
   private final Set<String> verified = new LinkedHashSet<>();
 
-  /** The ID with which each snapshot was published or first read. */
+  /// The ID with which each snapshot was published or first read.
   private final Map<String, SnapshotId> ids = new LinkedHashMap<>();
 
-  /** Whether each snapshot is a metadata snapshot. Absent until its first chunk has been read. */
+  /// Whether each snapshot is a metadata snapshot. Absent until its first chunk has been read.
   private final Map<String, Boolean> metadataOnly = new LinkedHashMap<>();
 
   private final Map<String, Integer> readers = new LinkedHashMap<>();
@@ -92,10 +88,8 @@ public final class SnapshotFiles {
 
   private volatile Runnable watcher = () -> {};
 
-  /**
-   * Lists the existing snapshots without changing anything. New snapshots must leave {@code
-   * reserveBytes} of free space for the log.
-   */
+  /// Lists the existing snapshots without changing anything. New snapshots must leave
+  /// `reserveBytes` of free space for the log.
   public SnapshotFiles(Disk disk, Path directory, long reserveBytes) throws IOException {
     this.disk = disk;
     this.directory = directory;
@@ -110,10 +104,8 @@ public final class SnapshotFiles {
     }
   }
 
-  /**
-   * Deletes leftover files and fsyncs the directory. Call this before relying on a snapshot,
-   * because its rename may not be durable yet (durability.md rule D-h).
-   */
+  /// Deletes leftover files and fsyncs the directory. Call this before relying on a snapshot,
+  /// because its rename may not be durable yet (durability.md rule D-h).
   public void settle() throws IOException {
     if (disk.exists(directory)) {
       WholeFile.deleteIfThere(disk, directory.resolve(TEMP));
@@ -122,49 +114,41 @@ public final class SnapshotFiles {
     }
   }
 
-  /** Returns the replica's marks, which lie beside its snapshots and close with this store. */
+  /// Returns the replica's marks, which lie beside its snapshots and close with this store.
   public ReplicaMarks marks() {
     return marks;
   }
 
-  /**
-   * Replaces the action that runs after a snapshot is published or marked as corrupt.
-   *
-   * @param onChange runs on the thread that made the change, and may call this store
-   */
+  /// Replaces the action that runs after a snapshot is published or marked as corrupt.
+  ///
+  /// @param onChange runs on the thread that made the change, and may call this store
   public void watch(Runnable onChange) {
     watcher = onChange;
   }
 
-  /**
-   * Stores a chunk from the leader if it is intact and next in order. A chunk of a different
-   * snapshot restarts the transfer.
-   *
-   * @param pace notified while a partial file from an earlier process is read
-   * @return the number of bytes stored, which is the offset of the next expected chunk
-   */
+  /// Stores a chunk from the leader if it is intact and next in order. A chunk of a different
+  /// snapshot restarts the transfer.
+  ///
+  /// @param pace notified while a partial file from an earlier process is read
+  /// @return the number of bytes stored, which is the offset of the next expected chunk
   public long store(Message.SnapshotChunk chunk, SnapshotPace pace) throws StorageException {
     return receiver.store(chunk, pace);
   }
 
-  /** Returns how much of the snapshot on offer is not stored yet, or 0 if none is on offer. */
+  /// Returns how much of the snapshot on offer is not stored yet, or 0 if none is on offer.
   public long bytesToReceive() {
     return receiver.bytesToReceive();
   }
 
-  /**
-   * Verifies and publishes a fully received snapshot (durability.md rule F7).
-   *
-   * @return its metadata, or null if that failed and some or all of it must be sent again
-   */
+  /// Verifies and publishes a fully received snapshot (durability.md rule F7).
+  ///
+  /// @return its metadata, or null if that failed and some or all of it must be sent again
   public @Nullable SnapshotMeta complete(SnapshotId id, SnapshotPace pace) {
     return receiver.complete(id, pace);
   }
 
-  /**
-   * Returns the highest index up to which the log may be compacted, or 0 with fewer than two
-   * snapshots. The older retained snapshot, and any being read, need the entries that follow them.
-   */
+  /// Returns the highest index up to which the log may be compacted, or 0 with fewer than two
+  /// snapshots. The older retained snapshot, and any being read, need the entries that follow them.
   public synchronized long neededFrom() {
     long needed = retainedFrom();
     for (String name : readers.keySet()) {
@@ -174,21 +158,17 @@ public final class SnapshotFiles {
     return needed;
   }
 
-  /**
-   * Like {@link #neededFrom}, but ignores readers.
-   *
-   * @return the last index of the older retained snapshot, or 0 with fewer than two snapshots
-   */
+  /// Like [#neededFrom], but ignores readers.
+  ///
+  /// @return the last index of the older retained snapshot, or 0 with fewer than two snapshots
   public long retainedFrom() {
     List<EntryId> kept = kept();
     return kept.size() < RETAINED_SNAPSHOTS ? 0 : kept.get(RETAINED_SNAPSHOTS - 1).index();
   }
 
-  /**
-   * Returns the metadata of the newest snapshot whose first chunk is intact, or null.
-   *
-   * @throws StorageException if a snapshot is currently inaccessible or has a newer format
-   */
+  /// Returns the metadata of the newest snapshot whose first chunk is intact, or null.
+  ///
+  /// @throws StorageException if a snapshot is currently inaccessible or has a newer format
   public @Nullable SnapshotMeta newest() throws StorageException {
     for (EntryId last : kept()) {
       try (SnapshotReader reader = open(last, SnapshotPace.FREE)) {
@@ -204,16 +184,14 @@ public final class SnapshotFiles {
     return null;
   }
 
-  /**
-   * Returns the last index of the newest snapshot file, even if it is corrupt, or 0 if there is
-   * none.
-   */
+  /// Returns the last index of the newest snapshot file, even if it is corrupt, or 0 if there is
+  /// none.
   public synchronized long namedIndex() {
     EntryId newest = names.isEmpty() ? null : idOf(names.getLast());
     return newest == null ? 0 : newest.index();
   }
 
-  /** Returns the last entry of each retained snapshot not known to be corrupt, newest first. */
+  /// Returns the last entry of each retained snapshot not known to be corrupt, newest first.
   public synchronized List<EntryId> kept() {
     List<EntryId> all = new ArrayList<>();
     for (String name : names) {
@@ -226,10 +204,8 @@ public final class SnapshotFiles {
     return all;
   }
 
-  /**
-   * Like {@link #kept}, but without metadata snapshots. A file whose first chunk cannot be read is
-   * included, so check {@link SnapshotReader#isMetadataOnly} after opening one.
-   */
+  /// Like [#kept], but without metadata snapshots. A file whose first chunk cannot be read is
+  /// included, so check [SnapshotReader#isMetadataOnly] after opening one.
   public synchronized List<EntryId> keptFull() {
     return kept().stream().filter(last -> !isMetadataOnly(name(last))).toList();
   }
@@ -246,20 +222,18 @@ public final class SnapshotFiles {
     return metadataOnly.getOrDefault(name, false);
   }
 
-  /**
-   * Only for the built-in storage. Lets a metadata snapshot that replaces a full one use the data
-   * directory's reserve.
-   */
+  /// Only for the built-in storage. Lets a metadata snapshot that replaces a full one use the data
+  /// directory's reserve.
   public void useReserve(DiskReserve directoryReserve) {
     reserve = directoryReserve;
   }
 
-  /** Sets how many more bytes new snapshots must leave free, given their directory. */
+  /// Sets how many more bytes new snapshots must leave free, given their directory.
   public void keepFreeForDatabase(ToLongFunction<Path> bytes) {
     databaseReserve = bytes;
   }
 
-  /** Returns whether a path is on the snapshots' mount, or false if that cannot be determined. */
+  /// Returns whether a path is on the snapshots' mount, or false if that cannot be determined.
   public boolean sharesMountWith(Path path) {
     try {
       return disk.isSameMount(directory, path);
@@ -268,7 +242,7 @@ public final class SnapshotFiles {
     }
   }
 
-  /** Returns the free space that snapshots may use, or 0 if it cannot be determined. */
+  /// Returns the free space that snapshots may use, or 0 if it cannot be determined.
   public long freeBytes() {
     try {
       disk.createDirectories(directory);
@@ -279,12 +253,10 @@ public final class SnapshotFiles {
     }
   }
 
-  /**
-   * Checks that a snapshot can write {@code bytes} more without using the disk space that is
-   * reserved for the log and the database.
-   *
-   * @throws StorageException if it cannot
-   */
+  /// Checks that a snapshot can write `bytes` more without using the disk space that is reserved
+  /// for the log and the database.
+  ///
+  /// @throws StorageException if it cannot
   void requireFreeSpace(long bytes) throws IOException {
     long usable = disk.usableBytes(directory);
     long forDatabase = Math.max(0, databaseReserve.applyAsLong(directory));
@@ -303,33 +275,26 @@ public final class SnapshotFiles {
     }
   }
 
-  /**
-   * Starts writing a full snapshot. Only one snapshot may be written at a time. The disk must have
-   * room for it, assuming that it is as large as the newest existing snapshot.
-   *
-   * @throws StorageException if space is short or I/O fails; the partial file is deleted
-   */
+  /// Starts writing a full snapshot. Only one snapshot may be written at a time. The disk must have
+  /// room for it, assuming that it is as large as the newest existing snapshot.
+  ///
+  /// @throws StorageException if space is short or I/O fails; the partial file is deleted
   public SnapshotWriter create(SnapshotMeta meta, SnapshotPace pace) throws StorageException {
     return create(meta, newestBytes(), pace);
   }
 
-  /**
-   * Like {@link #create(SnapshotMeta, SnapshotPace)}, but the disk must have room for {@code
-   * expectedBytes}.
-   */
+  /// Like [#create(SnapshotMeta, SnapshotPace)], but the disk must have room for `expectedBytes`.
   public SnapshotWriter create(SnapshotMeta meta, long expectedBytes, SnapshotPace pace)
       throws StorageException {
     return create(meta, SnapshotChunkHeader.Kind.META, expectedBytes, pace);
   }
 
-  /**
-   * Publishes a metadata snapshot. The state machine's database must be durable up to its last
-   * entry. It may use the space reserved for the log, because it is tiny and frees the log.
-   *
-   * @param replacesFull whether it may replace an unread full snapshot of the same entry; otherwise
-   *     that one stays and nothing is published
-   * @throws StorageException if I/O fails; the partial file is deleted
-   */
+  /// Publishes a metadata snapshot. The state machine's database must be durable up to its last
+  /// entry. It may use the space reserved for the log, because it is tiny and frees the log.
+  ///
+  /// @param replacesFull whether it may replace an unread full snapshot of the same entry;
+  ///   otherwise that one stays and nothing is published
+  /// @throws StorageException if I/O fails; the partial file is deleted
   public void publishMetadata(SnapshotMeta meta, boolean replacesFull) throws StorageException {
     synchronized (this) {
       boolean mayReplace = replacesFull && !readers.containsKey(name(meta.last()));
@@ -391,13 +356,13 @@ public final class SnapshotFiles {
     }
   }
 
-  /** Returns the newest snapshot's size in bytes, or 0 if there is none or it cannot be opened. */
+  /// Returns the newest snapshot's size in bytes, or 0 if there is none or it cannot be opened.
   public long newestBytes() {
     List<EntryId> kept = kept();
     return kept.isEmpty() ? 0 : bytesOf(kept.getFirst());
   }
 
-  /** Returns a snapshot's size in bytes, or 0 if it cannot be opened. */
+  /// Returns a snapshot's size in bytes, or 0 if it cannot be opened.
   public long bytesOf(EntryId last) {
     try (DiskFile file = disk.open(directory.resolve(name(last)))) {
       return file.size();
@@ -406,13 +371,13 @@ public final class SnapshotFiles {
     }
   }
 
-  /** Publishes the temporary file that the {@link SnapshotWriter} has fsynced. */
+  /// Publishes the temporary file that the [SnapshotWriter] has fsynced.
   void publish(SnapshotPace pace, boolean verifies) throws IOException {
     disk.createDirectories(directory); // its creator may have crashed before making it durable
     receiver.discardIfObsolete(publish(TEMP, pace, verifies).last());
   }
 
-  /** Gives an fsynced temporary file its final name, after verifying it if asked to. */
+  /// Gives an fsynced temporary file its final name, after verifying it if asked to.
   SnapshotMeta publish(String tempName, SnapshotPace pace, boolean verifies) throws IOException {
     Path temp = directory.resolve(tempName);
     SnapshotMeta meta;
@@ -452,7 +417,7 @@ public final class SnapshotFiles {
     return meta;
   }
 
-  /** Ends the current write, and deletes its file if it was not published. */
+  /// Ends the current write, and deletes its file if it was not published.
   synchronized void discard() {
     writing = false;
     if (!closed) {
@@ -464,7 +429,7 @@ public final class SnapshotFiles {
     }
   }
 
-  /** Stops all changes to the directory. Call this before releasing the directory lock. */
+  /// Stops all changes to the directory. Call this before releasing the directory lock.
   public void close() {
     synchronized (this) {
       closed = true;
@@ -477,10 +442,8 @@ public final class SnapshotFiles {
     }
   }
 
-  /**
-   * Releases the buffer and file handle used to receive a snapshot, when the leader has stopped
-   * sending it. The received data stays on disk, so the transfer can resume.
-   */
+  /// Releases the buffer and file handle used to receive a snapshot, when the leader has stopped
+  /// sending it. The received data stays on disk, so the transfer can resume.
   public void suspendReceiving() {
     receiver.suspend();
   }
@@ -491,7 +454,7 @@ public final class SnapshotFiles {
     }
   }
 
-  /** Opens one of the {@link #kept} snapshots. It stays readable while the reader is open. */
+  /// Opens one of the [#kept] snapshots. It stays readable while the reader is open.
   public SnapshotReader open(EntryId last, SnapshotPace pace) throws StorageException {
     String name = name(last);
     synchronized (this) {
@@ -511,11 +474,9 @@ public final class SnapshotFiles {
     }
   }
 
-  /**
-   * Verifies an entire snapshot, unless this process has already done so.
-   *
-   * @throws IOException if it is corrupt or unreadable
-   */
+  /// Verifies an entire snapshot, unless this process has already done so.
+  ///
+  /// @throws IOException if it is corrupt or unreadable
   public void verify(EntryId last, SnapshotPace pace) throws IOException {
     String name = name(last);
     synchronized (this) {
@@ -531,28 +492,27 @@ public final class SnapshotFiles {
     }
   }
 
-  /** Returns the last entry of each snapshot that is intact or has not been replaced yet. */
+  /// Returns the last entry of each snapshot that is intact or has not been replaced yet.
   public synchronized List<EntryId> stored() {
     return names.stream().map(name -> Objects.requireNonNull(idOf(name))).toList();
   }
 
-  /** Returns the path of the snapshot that ends at {@code last}. */
+  /// Returns the path of the snapshot that ends at `last`.
   public Path path(EntryId last) {
     return directory.resolve(name(last));
   }
 
-  /** Returns a number that changes whenever a snapshot replaces one with the same last entry. */
+  /// Returns a number that changes whenever a snapshot replaces one with the same last entry.
   public synchronized long generation() {
     return generation;
   }
 
-  /**
-   * Verifies the chunk at {@code offset}. Unlike a reader, this call does not delay compaction or
-   * the deletion of the snapshot.
-   *
-   * @return the offset of the next chunk, or {@code offset} if this chunk is the footer
-   * @throws IOException if the chunk is unreadable or corrupt, or the snapshot is marked as corrupt
-   */
+  /// Verifies the chunk at `offset`. Unlike a reader, this call does not delay compaction or the
+  /// deletion of the snapshot.
+  ///
+  /// @return the offset of the next chunk, or `offset` if this chunk is the footer
+  /// @throws IOException if the chunk is unreadable or corrupt, or the snapshot is marked as
+  ///   corrupt
   public long verifyChunk(EntryId last, long offset) throws IOException {
     if (!kept().contains(last)) {
       throw new CorruptFileException("an earlier read found invalid data");
@@ -575,7 +535,7 @@ public final class SnapshotFiles {
     }
   }
 
-  /** Rejects an intact chunk of another snapshot, as a misdirected write leaves it. */
+  /// Rejects an intact chunk of another snapshot, as a misdirected write leaves it.
   private synchronized void requireOwnChunk(String name, SnapshotId id, long generationAtOpen)
       throws CorruptFileException {
     if (generation == generationAtOpen
@@ -618,7 +578,7 @@ public final class SnapshotFiles {
     readers.values().removeIf(count -> count == 0);
   }
 
-  /** Marks a snapshot as corrupt, so that it is no longer used (durability.md rule P6). */
+  /// Marks a snapshot as corrupt, so that it is no longer used (durability.md rule P6).
   public void damaged(EntryId last) {
     markUnusable(last);
     watcher.run();
@@ -631,20 +591,16 @@ public final class SnapshotFiles {
     verified.remove(name(last));
   }
 
-  /**
-   * Deletes the snapshots before {@code index}, which are useless once the log is compacted up to
-   * that index. The caller must have published a snapshot that includes it.
-   */
+  /// Deletes the snapshots before `index`, which are useless once the log is compacted up to that
+  /// index. The caller must have published a snapshot that includes it.
   public synchronized void discardBefore(long index) {
     List<EntryId> older = kept().stream().filter(last -> last.index() < index).toList();
     older.forEach(this::markUnusable);
     prune();
   }
 
-  /**
-   * Deletes the full snapshots before {@code index} that nobody reads. The log must reach one of
-   * the remaining snapshots.
-   */
+  /// Deletes the full snapshots before `index` that nobody reads. The log must reach one of the
+  /// remaining snapshots.
   public synchronized void discardFull(long index) {
     for (EntryId last : closed ? List.<EntryId>of() : unreadFullBefore(index)) {
       markUnusable(last);
@@ -653,17 +609,15 @@ public final class SnapshotFiles {
     prune();
   }
 
-  /** Returns the full snapshots before {@code index} that nobody reads. */
+  /// Returns the full snapshots before `index` that nobody reads.
   public synchronized List<EntryId> unreadFullBefore(long index) {
     return keptFull().stream()
         .filter(last -> last.index() < index && !readers.containsKey(name(last)))
         .toList();
   }
 
-  /**
-   * Deletes old snapshots. A corrupt snapshot is deleted as soon as a newer usable one exists, even
-   * if it is open, because a restart would trust it again.
-   */
+  /// Deletes old snapshots. A corrupt snapshot is deleted as soon as a newer usable one exists,
+  /// even if it is open, because a restart would trust it again.
   private synchronized void prune() {
     if (closed) {
       return;
@@ -698,10 +652,8 @@ public final class SnapshotFiles {
     }
   }
 
-  /**
-   * A file whose first chunk cannot be read may be a metadata snapshot. It therefore does not
-   * replace an older full one, which may be the last copy of the state.
-   */
+  /// A file whose first chunk cannot be read may be a metadata snapshot. It therefore does not
+  /// replace an older full one, which may be the last copy of the state.
   private boolean mayBeNewestFull(String name) {
     for (EntryId last : keptFull()) {
       if (name(last).equals(name)) {

@@ -12,19 +12,15 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Read-only access to a directory's snapshots, for tools. Snapshot files are immutable, so the node
- * may be running. Thread-safe; calls block on disk I/O.
- */
+/// Read-only access to a directory's snapshots, for tools. Snapshot files are immutable, so the
+/// node may be running. Thread-safe; calls block on disk I/O.
 public final class SnapshotInspector {
-  /**
-   * An inspected snapshot.
-   *
-   * @param last its last entry, according to the file name
-   * @param meta its metadata, or null if the first chunk is unreadable
-   * @param damage a description of the corruption, or null if none was found in the part read
-   * @param metadataOnly whether the state is only in the state machine's database
-   */
+  /// An inspected snapshot.
+  ///
+  /// @param last its last entry, according to the file name
+  /// @param meta its metadata, or null if the first chunk is unreadable
+  /// @param damage a description of the corruption, or null if none was found in the part read
+  /// @param metadataOnly whether the state is only in the state machine's database
   public record Found(
       EntryId last,
       long bytes,
@@ -34,20 +30,16 @@ public final class SnapshotInspector {
 
   private SnapshotInspector() {}
 
-  /**
-   * Lists the snapshots of a group's directory or a host directory, newest first for each replica.
-   *
-   * @param verifies whether to verify each entire file rather than only its first chunk
-   * @throws StorageException if the directory cannot be listed
-   */
+  /// Lists the snapshots of a group's directory or a host directory, newest first for each replica.
+  ///
+  /// @param verifies whether to verify each entire file rather than only its first chunk
+  /// @throws StorageException if the directory cannot be listed
   public static List<Found> look(Path directory, boolean verifies) throws StorageException {
     return List.copyOf(lookByFile(directory, verifies).values());
   }
 
-  /**
-   * Like {@link #look}, with each snapshot's file as its key. In a host directory, the file's
-   * parent is named after the replica's incarnation.
-   */
+  /// Like [#look], with each snapshot's file as its key. In a host directory, the file's parent is
+  /// named after the replica's incarnation.
   public static Map<Path, Found> lookByFile(Path directory, boolean verifies)
       throws StorageException {
     FileDisk disk = FileDisk.forReading();

@@ -12,13 +12,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
-/** Encodes the payloads of a snapshot's metadata and footer chunks. */
+/// Encodes the payloads of a snapshot's metadata and footer chunks.
 final class SnapshotMetadataCodec {
   private static final int META_BYTES = 4 + 5 * 8 + 2 * 4;
 
   private SnapshotMetadataCodec() {}
 
-  /** The section sizes stored in the footer. */
+  /// The section sizes stored in the footer.
   record Totals(long sessionBytes, long stateBytes) {
     byte[] encode() {
       byte[] bytes = new byte[16];

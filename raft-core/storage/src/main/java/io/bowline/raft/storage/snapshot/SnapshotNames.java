@@ -4,11 +4,9 @@ import io.bowline.raft.model.EntryId;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Formats snapshot file names from the index and term of the last entry, so that they sort by age.
- *
- * <p>Only a custom storage needs this class, through {@link SnapshotFiles}.
- */
+/// Formats snapshot file names from the index and term of the last entry, so that they sort by age.
+///
+/// Only a custom storage needs this class, through [SnapshotFiles].
 public final class SnapshotNames {
   private static final String SUFFIX = ".snapshot";
   private static final int DIGITS = 20;
@@ -16,7 +14,7 @@ public final class SnapshotNames {
 
   private SnapshotNames() {}
 
-  /** Returns the file name of the snapshot that ends at {@code last}. */
+  /// Returns the file name of the snapshot that ends at `last`.
   public static String name(EntryId last) {
     return padded(last.index()) + "-" + padded(last.term()) + SUFFIX;
   }
@@ -26,7 +24,7 @@ public final class SnapshotNames {
     return "0".repeat(DIGITS - digits.length()) + digits;
   }
 
-  /** Parses a file name; returns null if it is not that of a snapshot. */
+  /// Parses a file name; returns null if it is not that of a snapshot.
   static @Nullable EntryId idOf(String name) {
     if (!NAME.matcher(name).matches()) {
       return null;

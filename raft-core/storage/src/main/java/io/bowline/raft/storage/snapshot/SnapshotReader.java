@@ -18,11 +18,9 @@ import java.util.Objects;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads a snapshot sequentially: first {@link #sessions}, then {@link #state}. Each chunk is
- * verified before any of its bytes are returned, and the state stream ends normally only if the
- * footer matches. Not thread-safe.
- */
+/// Reads a snapshot sequentially: first [#sessions], then [#state]. Each chunk is verified before
+/// any of its bytes are returned, and the state stream ends normally only if the footer matches.
+/// Not thread-safe.
 public final class SnapshotReader implements Closeable {
   private final String name;
   private final DiskFile file;
@@ -34,7 +32,7 @@ public final class SnapshotReader implements Closeable {
   private final SnapshotMeta meta;
   private final boolean metadataOnly;
 
-  /** The header of the chunk in the buffer. */
+  /// The header of the chunk in the buffer.
   private SnapshotChunkHeader current;
 
   private long sessionBytes;
@@ -65,65 +63,58 @@ public final class SnapshotReader implements Closeable {
     }
   }
 
-  /** Returns the snapshot's metadata. */
+  /// Returns the snapshot's metadata.
   public SnapshotMeta meta() {
     return meta;
   }
 
-  /**
-   * Returns whether this is a metadata snapshot. It has neither sessions nor state, because the
-   * state machine's database holds them, so it must never be restored or sent.
-   */
+  /// Returns whether this is a metadata snapshot. It has neither sessions nor state, because the
+  /// state machine's database holds them, so it must never be restored or sent.
   public boolean isMetadataOnly() {
     return metadataOnly;
   }
 
-  /** Throws if this is a metadata snapshot, which would otherwise look like an empty state. */
+  /// Throws if this is a metadata snapshot, which would otherwise look like an empty state.
   void requireFull() throws StorageException {
     if (metadataOnly) {
       throw new StorageException(name + " is a metadata snapshot, which holds no state");
     }
   }
 
-  /** Returns the file size in bytes. */
+  /// Returns the file size in bytes.
   public long bytes() {
     return fileBytes;
   }
 
-  /** Returns the file offset up to which the snapshot has been read. */
+  /// Returns the file offset up to which the snapshot has been read.
   public long position() {
     return current.end();
   }
 
-  /** Returns the corruption error that a read has thrown, or null if none was found so far. */
+  /// Returns the corruption error that a read has thrown, or null if none was found so far.
   public @Nullable IOException damage() {
     return damage;
   }
 
-  /** Returns the stream of client session data. */
+  /// Returns the stream of client session data.
   public InputStream sessions() {
     return new Section(Kind.SESSIONS);
   }
 
-  /** Returns the state's {@link SnapshotCompression#code}. Skips any unread session data. */
+  /// Returns the state's [SnapshotCompression#code]. Skips any unread session data.
   public int compression() throws IOException {
     return new Section(Kind.STATE).advanceToData() ? current.compression() : 0;
   }
 
-  /**
-   * Returns the state machine's data as stored, without decompressing it. Skips any unread session
-   * data.
-   */
+  /// Returns the state machine's data as stored, without decompressing it. Skips any unread session
+  /// data.
   public InputStream state() {
     return new Section(Kind.STATE);
   }
 
-  /**
-   * Returns the raw chunk at {@code offset} for sending, or an empty payload at the end of the
-   * file.
-   *
-   * @throws IOException if no intact chunk starts there, so that corruption is never sent
-   */
+  /// Returns the raw chunk at `offset` for sending, or an empty payload at the end of the file.
+  ///
+  /// @throws IOException if no intact chunk starts there, so that corruption is never sent
   public Payload chunk(long offset) throws IOException {
     if (offset == fileBytes) {
       return Payload.EMPTY;
@@ -143,7 +134,7 @@ public final class SnapshotReader implements Closeable {
     return Payload.of(bytes, 0, (int) (read.end() - offset));
   }
 
-  /** Reads and verifies all remaining chunks. */
+  /// Reads and verifies all remaining chunks.
   void verify() throws IOException {
     while (current.kind() != Kind.END) {
       advance();
@@ -230,7 +221,7 @@ public final class SnapshotReader implements Closeable {
       this.kind = kind;
     }
 
-    /** Advances to this section's next unread byte; returns false at the end of the section. */
+    /// Advances to this section's next unread byte; returns false at the end of the section.
     private boolean advanceToData() throws IOException {
       requireFull();
       while (current.kind().compareTo(kind) < 0

@@ -15,15 +15,13 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Writes a snapshot from the leader to disk, chunk by chunk. A partial transfer resumes after a
- * restart, but is discarded if a different snapshot arrives. {@link #store} and {@link #complete}
- * block on disk I/O and must not run concurrently.
- */
+/// Writes a snapshot from the leader to disk, chunk by chunk. A partial transfer resumes after a
+/// restart, but is discarded if a different snapshot arrives. [#store] and [#complete] block on
+/// disk I/O and must not run concurrently.
 final class SnapshotReceiver {
   static final String TEMP = "received.tmp";
 
-  /** A transfer in progress and its open file. */
+  /// A transfer in progress and its open file.
   private static final class Transfer {
     final SnapshotId id;
     final EntryId last;
@@ -37,10 +35,8 @@ final class SnapshotReceiver {
       this.file = new PeriodicSyncFile(file);
     }
 
-    /**
-     * Returns the end offset of the buffered chunk, or 0 if it is not a valid chunk of this
-     * snapshot.
-     */
+    /// Returns the end offset of the buffered chunk, or 0 if it is not a valid chunk of this
+    /// snapshot.
     long end(int found) {
       try {
         SnapshotChunkHeader read = SnapshotChunkHeader.decode(chunk, found, offset, new CRC32C());
@@ -59,10 +55,10 @@ final class SnapshotReceiver {
   private @Nullable SnapshotMeta complete;
   private boolean publishing;
 
-  /** The last snapshot that was fully received but could not be published. */
+  /// The last snapshot that was fully received but could not be published.
   private @Nullable SnapshotId refused;
 
-  /** Positive from the first chunk, even a refused one, until the transfer ends or is idle. */
+  /// Positive from the first chunk, even a refused one, until the transfer ends or is idle.
   private volatile long bytesToReceive;
 
   SnapshotReceiver(SnapshotFiles files, Disk disk, Path directory) {
@@ -76,7 +72,7 @@ final class SnapshotReceiver {
     return bytesToReceive;
   }
 
-  /** Implements {@link SnapshotFiles#store}. */
+  /// Implements [SnapshotFiles#store].
   synchronized long store(Message.SnapshotChunk sent, SnapshotPace pace) throws StorageException {
     if (isComplete(sent.id())) {
       return sent.size();
@@ -104,12 +100,12 @@ final class SnapshotReceiver {
     }
   }
 
-  /** Whether this snapshot was received, and has not been found corrupt or deleted since. */
+  /// Whether this snapshot was received, and has not been found corrupt or deleted since.
   private boolean isComplete(SnapshotId id) {
     return complete != null && complete.id().equals(id) && files.kept().contains(complete.last());
   }
 
-  /** Resumes from the intact prefix of an existing partial file, or starts a new file. */
+  /// Resumes from the intact prefix of an existing partial file, or starts a new file.
   private Transfer begin(Message.SnapshotChunk sent, SnapshotPace pace) throws IOException {
     close();
     complete = null;
@@ -149,7 +145,7 @@ final class SnapshotReceiver {
     return null;
   }
 
-  /** Implements {@link SnapshotFiles#complete}. */
+  /// Implements [SnapshotFiles#complete].
   @Nullable SnapshotMeta complete(SnapshotId id, SnapshotPace pace) {
     synchronized (this) {
       Transfer all = transfer;
@@ -177,7 +173,7 @@ final class SnapshotReceiver {
     return published;
   }
 
-  /** Whether the caller wants the I/O to end, as a stopping node does. That is not a failure. */
+  /// Whether the caller wants the I/O to end, as a stopping node does. That is not a failure.
   private static boolean isAborted(SnapshotPace pace) {
     try {
       pace.moved(0);
@@ -187,10 +183,9 @@ final class SnapshotReceiver {
     }
   }
 
-  /**
-   * Fsyncs and closes the received file. A failed fsync is not retried, because the kernel may have
-   * dropped the data, and a retry could then succeed without writing it (durability.md rule D-e).
-   */
+  /// Fsyncs and closes the received file. A failed fsync is not retried, because the kernel may
+  /// have dropped the data, and a retry could then succeed without writing it (durability.md rule
+  /// D-e).
   private synchronized void fsyncAndClose() throws IOException {
     Transfer all = transfer;
     try {
@@ -202,7 +197,7 @@ final class SnapshotReceiver {
     }
   }
 
-  /** Discards a partial transfer that the local snapshot at {@code own} has made unnecessary. */
+  /// Discards a partial transfer that the local snapshot at `own` has made unnecessary.
   synchronized void discardIfObsolete(EntryId own) {
     Transfer begun = transfer;
     if (!publishing && (begun == null || begun.last.index() <= own.index())) {
@@ -215,10 +210,8 @@ final class SnapshotReceiver {
     }
   }
 
-  /**
-   * Closes the file of an idle snapshot transfer, for {@link SnapshotFiles#suspendReceiving}. A
-   * fully received file that is being finalized stays open, because it must still be fsynced.
-   */
+  /// Closes the file of an idle snapshot transfer, for [SnapshotFiles#suspendReceiving]. A fully
+  /// received file that is being finalized stays open, because it must still be fsynced.
   synchronized void suspend() {
     if (!publishing) {
       bytesToReceive = 0;
@@ -230,7 +223,7 @@ final class SnapshotReceiver {
     }
   }
 
-  /** Closes the file, keeping the received data on disk. */
+  /// Closes the file, keeping the received data on disk.
   synchronized void close() throws StorageException {
     Transfer open = transfer;
     transfer = null;

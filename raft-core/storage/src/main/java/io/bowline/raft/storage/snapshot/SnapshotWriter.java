@@ -15,10 +15,8 @@ import java.util.Objects;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Writes a snapshot to a temporary file: first {@link #sessions}, then {@link #state}, then {@link
- * #publish}. Calling {@link #close} without publishing deletes the file. Not thread-safe.
- */
+/// Writes a snapshot to a temporary file: first [#sessions], then [#state], then [#publish].
+/// Calling [#close] without publishing deletes the file. Not thread-safe.
 public final class SnapshotWriter implements Closeable {
   private static final long SPACE_CHECK_INTERVAL_BYTES = 16 << 20;
 
@@ -28,7 +26,7 @@ public final class SnapshotWriter implements Closeable {
   private final SnapshotPace pace;
   private final CRC32C crc = new CRC32C();
 
-  /** The current chunk: space for its header, followed by the payload so far. */
+  /// The current chunk: space for its header, followed by the payload so far.
   private final ByteBuffer chunk = DiskFile.memory(SnapshotChunkHeader.MAX_CHUNK_BYTES);
 
   private DiskFile file;
@@ -53,29 +51,25 @@ public final class SnapshotWriter implements Closeable {
     write(first, SnapshotMetadataCodec.encode(meta));
   }
 
-  /** Returns the number of bytes written so far. */
+  /// Returns the number of bytes written so far.
   public long bytes() {
     return position;
   }
 
-  /**
-   * Leaves all fsyncs to {@link #publish}, for a caller that commands wait for. By default, a large
-   * snapshot is also fsynced while it is written. Call this before the first section.
-   */
+  /// Leaves all fsyncs to [#publish], for a caller that commands wait for. By default, a large
+  /// snapshot is also fsynced while it is written. Call this before the first section.
   public void deferSync() {
     file = plainFile;
   }
 
-  /** Returns the stream for client session data. It ends when the next section starts. */
+  /// Returns the stream for client session data. It ends when the next section starts.
   public OutputStream sessions() throws IOException {
     return begin(Kind.SESSIONS);
   }
 
-  /**
-   * Returns the stream for the state machine's data. It ends when closed, or on {@link #publish}.
-   *
-   * @param compression the {@link SnapshotCompression#code} of the data that the caller writes
-   */
+  /// Returns the stream for the state machine's data. It ends when closed, or on [#publish].
+  ///
+  /// @param compression the [SnapshotCompression#code] of the data that the caller writes
   public OutputStream state(int compression) throws IOException {
     stateCompression = compression;
     return begin(Kind.STATE);
@@ -104,17 +98,15 @@ public final class SnapshotWriter implements Closeable {
     }
   }
 
-  /**
-   * Fsyncs the snapshot, reads it back to verify it, and durably renames it into place
-   * (durability.md rule F7).
-   *
-   * @throws StorageException if any step fails; the temporary file is deleted
-   */
+  /// Fsyncs the snapshot, reads it back to verify it, and durably renames it into place
+  /// (durability.md rule F7).
+  ///
+  /// @throws StorageException if any step fails; the temporary file is deleted
   public void publish() throws StorageException {
     publish(true);
   }
 
-  /** Like {@link #publish()}, but may leave the verification to the snapshot's readers. */
+  /// Like [#publish()], but may leave the verification to the snapshot's readers.
   public void publish(boolean verifies) throws StorageException {
     try {
       endSection();
@@ -168,7 +160,7 @@ public final class SnapshotWriter implements Closeable {
     }
   }
 
-  /** Deletes the snapshot unless it was published. Idempotent. */
+  /// Deletes the snapshot unless it was published. Idempotent.
   @Override
   public void close() {
     if (closed) {

@@ -1,7 +1,5 @@
-/**
- * Writes, receives and reads a group's snapshot files (docs/design/formats.md). Depends on {@code
- * model}, {@code protocol}, {@code disk} and Bowline's logging. Start with {@code SnapshotFiles}.
- */
+/// Writes, receives and reads a group's snapshot files (docs/design/formats.md). Depends on
+/// `model`, `protocol`, `disk` and Bowline's logging. Start with `SnapshotFiles`.
 @NullMarked
 package io.bowline.raft.storage.snapshot;
 

@@ -10,7 +10,7 @@ import java.util.HexFormat;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests what the archived boot IDs prove. The nonce of every genuine start is its counter. */
+/// Tests what the archived boot IDs prove. The nonce of every genuine start is its counter.
 class BootRecordsTest {
   private static final long OWNER = 7;
   private static final Link LINK = new Link(1, 2);

@@ -31,11 +31,9 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that a data directory durably stores its bootstrap progress, the starts of this replica and
- * its peers, and the mark that bars a replica from running (identity.md rules 1 to 12,
- * durability.md rule F0).
- */
+/// Tests that a data directory durably stores its bootstrap progress, the starts of this replica
+/// and its peers, and the mark that bars a replica from running (identity.md rules 1 to 12,
+/// durability.md rule F0).
 class DirectoryMetadataTest {
   private static final Path IDENTITY = DIRECTORY.resolve(IdentityFile.NAME);
   private static final Path PEERS = DIRECTORY.resolve(PeersFile.NAME);
@@ -45,14 +43,12 @@ class DirectoryMetadataTest {
         .bootstrap(CLUSTER, GROUP, NODE, INITIAL, new SplittableRandom(1));
   }
 
-  /** A storage operation to interrupt with a power cut. */
+  /// A storage operation to interrupt with a power cut.
   private interface Step {
     void run(RaftStorage storage) throws StorageException;
   }
 
-  /**
-   * Cuts the power at each disk operation of the step, and returns the distinct recovered states.
-   */
+  /// Cuts the power at each disk operation of the step, and returns the distinct recovered states.
   private static Set<String> afterEachCut(Step step) throws StorageException {
     TreeSet<String> seen = new TreeSet<>();
     CrashDisk intact = new CrashDisk();

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests encoding and validation of the identity, peers and ballot files. */
+/// Tests encoding and validation of the identity, peers and ballot files.
 class MetadataFileEncodingTest {
   private static final Path FILE = Path.of("/file");
   private static final Incarnation OWN = StorageFixture.SELF.incarnation();
@@ -58,7 +58,7 @@ class MetadataFileEncodingTest {
           new Ballot(3, StorageFixture.OTHER),
           new LogRecoveryHints(11, 12, new EntryId(13, 2), 14, 15));
 
-  /** Returns a copy with one int replaced and the trailing checksum recomputed. */
+  /// Returns a copy with one int replaced and the trailing checksum recomputed.
   private static byte[] with(byte[] intact, int at, int value) {
     byte[] bytes = intact.clone();
     ByteBuffer out = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).putInt(at, value);
@@ -66,7 +66,7 @@ class MetadataFileEncodingTest {
     return bytes;
   }
 
-  /** Returns every truncation of the file, and a copy with a flipped bit for every byte. */
+  /// Returns every truncation of the file, and a copy with a flipped bit for every byte.
   private static List<byte[]> corruptions(byte[] intact) {
     List<byte[]> all = new ArrayList<>();
     for (int at = 0; at < intact.length; at++) {

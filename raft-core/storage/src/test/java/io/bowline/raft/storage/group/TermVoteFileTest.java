@@ -34,7 +34,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests how the term and vote file and its mirror are reconciled, verified and repaired. */
+/// Tests how the term and vote file and its mirror are reconciled, verified and repaired.
 class TermVoteFileTest {
   private static final List<Path> FILES = List.of(BALLOT, BALLOT_COPY);
   private static final Ballot VOTE = new Ballot(9, OTHER);
@@ -64,7 +64,7 @@ class TermVoteFileTest {
     writeInPlace(file, slotIndex, ByteBuffer.allocate(TermVoteSlot.BLOCK_BYTES));
   }
 
-  /** Unlike {@link CrashDisk#overwrite}, also changes what open descriptors read. */
+  /// Unlike [CrashDisk#overwrite], also changes what open descriptors read.
   private void writeInPlace(Path path, int slotIndex, ByteBuffer bytes) throws IOException {
     try (DiskFile file = disk.open(path)) {
       file.write(bytes, (long) slotIndex * TermVoteSlot.BLOCK_BYTES);
@@ -72,7 +72,7 @@ class TermVoteFileTest {
     }
   }
 
-  /** A disk that loses a write leaves an intact but outdated record in one of the files. */
+  /// A disk that loses a write leaves an intact but outdated record in one of the files.
   @ParameterizedTest
   @CsvSource({"0, 0", "0, 1", "1, 0", "1, 1"})
   void newerVoteWinsIfOneFileMissedTheLastSave(int staleFile, int earlierSaves) throws IOException {
@@ -118,7 +118,7 @@ class TermVoteFileTest {
     }
   }
 
-  /** Opens the storage, votes, and appends a block that no slot records yet. */
+  /// Opens the storage, votes, and appends a block that no slot records yet.
   private RaftStorage withUnsavedLogEnd(InterceptingDisk on) throws StorageException {
     RaftStorage storage =
         StorageFixture.on(on)
@@ -134,7 +134,7 @@ class TermVoteFileTest {
     assertThat(results).containsExactly((IOException) null);
   }
 
-  /** Saves, and checks that the vote would survive if any one of the writes were torn. */
+  /// Saves, and checks that the vote would survive if any one of the writes were torn.
   private void assertSaveSurvivesTears(RaftStorage storage, InterceptingDisk on)
       throws IOException {
     List<CrashDisk> crashes = new ArrayList<>();
@@ -229,7 +229,7 @@ class TermVoteFileTest {
     assertThat(TermVoteFile.findIncarnation(disk, DIRECTORY)).isNull();
   }
 
-  /** Only corruption may start a rebuild. */
+  /// Only corruption may start a rebuild.
   @Test
   void lostVoteCountsAsCorruptionOnlyWhileOneOfTheFilesExists() throws IOException {
     for (int lost = 0; lost < 2; lost++) {

@@ -17,7 +17,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests a batch that is too large for one block. */
+/// Tests a batch that is too large for one block.
 class BlockSplitTest {
   private static final StorageOptions OPTIONS =
       StorageOptions.defaults().withSegmentBytes(16 << 20);

@@ -28,14 +28,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests log compaction and restarting the log after a snapshot, including crashes (durability.md
- * rule D-i).
- */
+/// Tests log compaction and restarting the log after a snapshot, including crashes (durability.md
+/// rule D-i).
 class CompactionTest {
   private static final int ENTRIES = 300;
 
-  /** Creates 300 entries in about seven segments, with snapshots at 100 and 200. */
+  /// Creates 300 entries in about seven segments, with snapshots at 100 and 200.
   private static CrashDisk filled() throws StorageException {
     CrashDisk disk = new CrashDisk();
     try (RaftStorage storage = StorageFixture.bootstrap(disk, SMALL_PACKED)) {
@@ -55,7 +53,7 @@ class CompactionTest {
     return files;
   }
 
-  /** Returns the readable indexes, checking that they are contiguous from the start of the log. */
+  /// Returns the readable indexes, checking that they are contiguous from the start of the log.
   private static List<Long> indexes(RaftStorage storage) throws StorageException {
     List<Long> all = new ArrayList<>();
     long next = storage.log().before().index() + 1;
@@ -155,7 +153,7 @@ class CompactionTest {
     }
   }
 
-  /** Fills the active segment and half of the next one, which is a recycled file. */
+  /// Fills the active segment and half of the next one, which is a recycled file.
   private static void appendToRecycledFile(RaftStorage storage, int from) throws StorageException {
     for (int first = from; first < from + 80; first += 20) {
       append(storage, Entries.batch(first, 3, 20, 1_400));
@@ -178,7 +176,7 @@ class CompactionTest {
     assertLogRange(again, 101, 381);
   }
 
-  /** The file that the install frees has no footer, and its only block outlasts the new log. */
+  /// The file that the install frees has no footer, and its only block outlasts the new log.
   @Test
   void cleanCloseInsideAnOldBlockOfARecycledFileIsNoTornTail() throws Exception {
     CrashDisk disk = new CrashDisk();
@@ -232,7 +230,7 @@ class CompactionTest {
     }
   }
 
-  /** Simulates a power cut after a leader's snapshot was published but before the log was reset. */
+  /// Simulates a power cut after a leader's snapshot was published but before the log was reset.
   @Test
   void logThatEndsBeforeTheSnapshotIsResetEvenIfRecoveryCrashes() throws Exception {
     CrashDisk start = filled();
@@ -275,10 +273,8 @@ class CompactionTest {
     assertThat(resume(disk, SMALL_PACKED).log().last()).isEqualTo(new EntryId(10, 3));
   }
 
-  /**
-   * One segment file ends at index 50, and the next starts by overwriting entries 41 to 50. Those
-   * entries must be recovered after compaction has deleted the first file.
-   */
+  /// One segment file ends at index 50, and the next starts by overwriting entries 41 to 50. Those
+  /// entries must be recovered after compaction has deleted the first file.
   @Test
   void recoversEntriesThatOverwroteTheEndOfASegmentSinceCompacted() throws Exception {
     CrashDisk disk = new CrashDisk();
@@ -299,7 +295,7 @@ class CompactionTest {
     assertLogRange(again, 41, 115);
   }
 
-  /** No later write proves that the overwrite is durable, so recovery has to copy it. */
+  /// No later write proves that the overwrite is durable, so recovery has to copy it.
   @Test
   void recoversFinalOverwriteOfCompactedSegmentAfterCrash() throws Exception {
     CrashDisk disk = new CrashDisk();
@@ -344,10 +340,8 @@ class CompactionTest {
         .hasMessageContaining("the latest term and vote were lost");
   }
 
-  /**
-   * Corrupts only a segment's footer. Startup must fail at first, and must skip the segment once a
-   * snapshot covers its entries (durability.md rule D-i).
-   */
+  /// Corrupts only a segment's footer. Startup must fail at first, and must skip the segment once a
+  /// snapshot covers its entries (durability.md rule D-i).
   @Test
   void corruptFooterIsToleratedIfSnapshotCoversSegment() throws Exception {
     CrashDisk corrupt = new CrashDisk();

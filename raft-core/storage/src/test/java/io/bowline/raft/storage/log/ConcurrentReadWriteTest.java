@@ -20,7 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests concurrent writing, preallocation and reading on real threads. */
+/// Tests concurrent writing, preallocation and reading on real threads.
 class ConcurrentReadWriteTest {
   private static final int ENTRIES = 6_000;
 

@@ -24,17 +24,13 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests corruption of durable data (durability.md rules D-a, D-g). The node must refuse to start,
- * report the location, indexes and remedy, and change nothing.
- */
+/// Tests corruption of durable data (durability.md rules D-a, D-g). The node must refuse to start,
+/// report the location, indexes and remedy, and change nothing.
 class DamagedLogTest {
   private static final String RUNBOOK = "Ways out: docs/operations/damaged-log.md";
 
-  /**
-   * Writes five blocks to an unsealed segment, with entries 1 to 4, entry 5, an overwrite of 3 to
-   * 4, entries 5 to 7, and entry 8.
-   */
+  /// Writes five blocks to an unsealed segment, with entries 1 to 4, entry 5, an overwrite of 3 to
+  /// 4, entries 5 to 7, and entry 8.
   private static CrashDisk fiveBlocks() throws StorageException {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk, PACKED);
@@ -47,7 +43,7 @@ class DamagedLogTest {
     return disk.afterPowerCut(false);
   }
 
-  /** Three segments, the first two sealed. */
+  /// Three segments, the first two sealed.
   private static CrashDisk threeSegments() throws StorageException {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk, SMALL_PACKED);

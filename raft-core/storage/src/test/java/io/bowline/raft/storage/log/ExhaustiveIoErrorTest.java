@@ -23,12 +23,10 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/**
- * Fails each disk call in turn, and checks that the error is reported, no acknowledged data is lost
- * and no file stays open (durability.md rule D-e).
- */
+/// Fails each disk call in turn, and checks that the error is reported, no acknowledged data is
+/// lost and no file stays open (durability.md rule D-e).
 class ExhaustiveIoErrorTest {
-  /** Fails one call, after {@code callsLeft} successful ones. */
+  /// Fails one call, after `callsLeft` successful ones.
   private static final class FailsOnce extends InterceptingDisk {
     private int callsLeft = -1;
     boolean hasFailed;
@@ -50,7 +48,7 @@ class ExhaustiveIoErrorTest {
   private CountingDisk counted = new CountingDisk(files);
   private FailsOnce disk = new FailsOnce(counted);
 
-  /** A scenario to run with the given disk call failing. */
+  /// A scenario to run with the given disk call failing.
   private interface Trial {
     void run(int failing) throws IOException;
   }

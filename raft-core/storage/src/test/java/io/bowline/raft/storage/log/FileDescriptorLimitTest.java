@@ -37,15 +37,11 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests that file descriptor use is bounded, regardless of log length and restarts. Each start can
- * add a segment, so one descriptor per segment would eventually prevent startup.
- */
+/// Tests that file descriptor use is bounded, regardless of log length and restarts. Each start can
+/// add a segment, so one descriptor per segment would eventually prevent startup.
 class FileDescriptorLimitTest {
-  /**
-   * The most files that writing keeps open: the term and vote file and its mirror, the current and
-   * next log segments, and one file being replaced.
-   */
+  /// The most files that writing keeps open: the term and vote file and its mirror, the current and
+  /// next log segments, and one file being replaced.
   private static final int MAX_WRITER_FILES = 5;
 
   private static final int SEGMENT_FILLING_BYTES = 45_000;

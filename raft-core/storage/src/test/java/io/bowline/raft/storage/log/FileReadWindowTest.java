@@ -12,10 +12,8 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that the window returns the right bytes at any offset, and that a forward scan reads each
- * byte once.
- */
+/// Tests that the window returns the right bytes at any offset, and that a forward scan reads each
+/// byte once.
 class FileReadWindowTest {
   private static final int MIB = 1 << 20;
 

@@ -19,9 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests that recovery rejects records that have valid checksums but contradict their neighbours.
- */
+/// Tests that recovery rejects records that have valid checksums but contradict their neighbours.
 class InconsistentRecordsTest {
   // In the first segment: entries 1 to 2, entries 3 to 4, the footer. The second one holds entry 5.
   private static final int SECOND_BLOCK = 1024;
@@ -39,7 +37,7 @@ class InconsistentRecordsTest {
     }
   }
 
-  /** Adds to one byte of a record and recomputes its checksum. */
+  /// Adds to one byte of a record and recomputes its checksum.
   private void alterField(long segment, int record, int crcAt, int field, int by) {
     byte[] bytes = disk.content(StorageFixture.segment(segment)).clone();
     bytes[record + field] += (byte) by;

@@ -10,11 +10,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/** Helpers that locate and corrupt blocks in a segment. */
+/// Helpers that locate and corrupt blocks in a segment.
 final class LogBlockCorruptor {
   private LogBlockCorruptor() {}
 
-  /** Returns all intact block headers at multiples of 512 bytes. */
+  /// Returns all intact block headers at multiples of 512 bytes.
   static List<BlockHeader> of(byte[] segment) throws IOException {
     ByteBuffer in = ByteBuffer.wrap(segment).order(ByteOrder.LITTLE_ENDIAN);
     List<BlockHeader> blocks = new ArrayList<>();
@@ -31,7 +31,7 @@ final class LogBlockCorruptor {
     return of(disk.content(StorageFixture.segment(segment)));
   }
 
-  /** Overwrites a block header, with a valid checksum. */
+  /// Overwrites a block header, with a valid checksum.
   static void replace(CrashDisk disk, long segment, BlockHeader block) {
     Path path = StorageFixture.segment(segment);
     byte[] bytes = disk.content(path).clone();
@@ -40,14 +40,14 @@ final class LogBlockCorruptor {
     disk.overwrite(path, bytes);
   }
 
-  /** Flips one bit. */
+  /// Flips one bit.
   static void flip(CrashDisk disk, Path file, long at) {
     byte[] bytes = disk.content(file).clone();
     bytes[(int) at] ^= 0x10;
     disk.overwrite(file, bytes);
   }
 
-  /** Zeroes a range. */
+  /// Zeroes a range.
   static void zero(CrashDisk disk, Path file, long from, long to) {
     byte[] bytes = disk.content(file).clone();
     java.util.Arrays.fill(bytes, (int) from, (int) Math.min(to, bytes.length), (byte) 0);

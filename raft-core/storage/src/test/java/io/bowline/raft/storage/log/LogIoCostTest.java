@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the log's I/O cost: bytes read per entry, and preallocation. */
+/// Tests the log's I/O cost: bytes read per entry, and preallocation.
 class LogIoCostTest {
   private static final int KIB = 1024;
 
@@ -76,10 +76,8 @@ class LogIoCostTest {
     StorageFixture.saveBallot(storage, 1);
   }
 
-  /**
-   * Appends a log block of exactly this size. Returns the bytes that the append itself wrote to
-   * disk, excluding background preallocation.
-   */
+  /// Appends a log block of exactly this size. Returns the bytes that the append itself wrote to
+  /// disk, excluding background preallocation.
   private long append(int kibibytes) {
     long before = files.written();
     StorageFixture.append(

@@ -18,9 +18,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests encoding and validation of block headers, segment headers and footers. */
+/// Tests encoding and validation of block headers, segment headers and footers.
 class LogRecordsTest {
-  /** The record's position in the buffer, deliberately different from its file offset. */
+  /// The record's position in the buffer, deliberately different from its file offset.
   private static final int AT = 24;
 
   private static final long OFFSET = 1024;
@@ -69,10 +69,8 @@ class LogRecordsTest {
           20,
           new EntryId(19, 2));
 
-  /**
-   * Encodes a record into a buffer that is prefilled with garbage and ends right after the record's
-   * checksum.
-   */
+  /// Encodes a record into a buffer that is prefilled with garbage and ends right after the
+  /// record's checksum.
   private static ByteBuffer bytes(Consumer<ByteBuffer> record) {
     byte[] used = new byte[AT + SegmentFooter.BYTES];
     Arrays.fill(used, (byte) -1);

@@ -16,7 +16,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
-/** An overwrite reads the entry before it, only to check that time does not decrease. */
+/// An overwrite reads the entry before it, only to check that time does not decrease.
 class OverwriteAfterCorruptionTest {
   @Test
   void overwriteSucceedsAndTheEntryBeforeItStaysCorrupt() throws IOException {

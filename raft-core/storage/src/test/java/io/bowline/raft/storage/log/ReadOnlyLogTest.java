@@ -17,12 +17,10 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that the read-only view shows what a start would recover, and writes nothing. */
+/// Tests that the read-only view shows what a start would recover, and writes nothing.
 class ReadOnlyLogTest {
-  /**
-   * Writes entries 1 to 6, and then several two-entry batches in one append. {@code firsts} lists
-   * the first index of each batch, so some cases overwrite earlier entries.
-   */
+  /// Writes entries 1 to 6, and then several two-entry batches in one append. `firsts` lists the
+  /// first index of each batch, so some cases overwrite earlier entries.
   @ParameterizedTest
   @ValueSource(strings = {"7", "6", "3", "1", "7 8", "7 7", "7 4", "4 5 6", "7 9 9 8"})
   void readOnlyViewHasTheSameEntriesThatARestartRecovers(String firsts) throws IOException {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that recovery gives the same log after one or two crashes at any of its writes. */
+/// Tests that recovery gives the same log after one or two crashes at any of its writes.
 class RecoveryCrashTest {
   @ParameterizedTest
   @ValueSource(ints = {1, 4096})
@@ -93,7 +93,7 @@ class RecoveryCrashTest {
     }
   }
 
-  /** Returns possible disk states after recovery crashes before the given operation. */
+  /// Returns possible disk states after recovery crashes before the given operation.
   @SuppressWarnings("MixedMutabilityReturnType") // callers only read the list
   private static List<CrashDisk> crashStates(CrashDisk disk, int operation, boolean subsets)
       throws StorageException {

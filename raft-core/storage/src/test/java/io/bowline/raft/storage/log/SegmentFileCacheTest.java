@@ -19,9 +19,9 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests eviction, reference counting and interrupt handling in the segment file cache. */
+/// Tests eviction, reference counting and interrupt handling in the segment file cache.
 class SegmentFileCacheTest {
-  /** A hook that runs during a read. */
+  /// A hook that runs during a read.
   private interface ReadHook {
     void run(int bytes) throws IOException;
   }

@@ -12,17 +12,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Tests stepwise preallocation, and space reservation for large writes. */
+/// Tests stepwise preallocation, and space reservation for large writes.
 class SegmentPreallocatorTest {
   private static final long KIB = 1024;
 
   private final CrashDisk disk = new CrashDisk().withWriteUnit(4096);
   private long freeBytes = -1;
 
-  /**
-   * Simulates a race: while the preallocator asks the file for its free space, the test
-   * preallocates up to this offset, as a background task might.
-   */
+  /// Simulates a race: while the preallocator asks the file for its free space, the test
+  /// preallocates up to this offset, as a background task might.
   private long concurrentAllocationEnd;
 
   private final DiskFile file =

@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the removal of a compacted segment that is being read, or that cannot be removed. */
+/// Tests the removal of a compacted segment that is being read, or that cannot be removed.
 class SegmentRemovalTest {
   private static final int SNAPSHOT_INDEX = 100;
 
@@ -46,7 +46,7 @@ class SegmentRemovalTest {
     }
   }
 
-  /** Fills four segments. The snapshot covers the first two. */
+  /// Fills four segments. The snapshot covers the first two.
   @BeforeEach
   void fillLog() throws IOException {
     storage = StorageFixture.bootstrap(disk, SMALL);

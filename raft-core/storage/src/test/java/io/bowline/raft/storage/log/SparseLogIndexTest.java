@@ -13,7 +13,7 @@ import java.util.List;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
 
-/** Tests that lookups return the file ranges with the requested entries, and little else. */
+/// Tests that lookups return the file ranges with the requested entries, and little else.
 class SparseLogIndexTest {
   private static final int ALIGNMENT = 512;
 
@@ -37,7 +37,7 @@ class SparseLogIndexTest {
     return new Segment(Path.of("segment-" + number), header);
   }
 
-  /** Adds a block of two entries with the given size. */
+  /// Adds a block of two entries with the given size.
   private void add(Segment in, long offset, long first, int bytes) {
     EntryId before = new EntryId(first - 1, first == 1 ? 0 : 1);
     EntryId last = new EntryId(first + 1, 1);

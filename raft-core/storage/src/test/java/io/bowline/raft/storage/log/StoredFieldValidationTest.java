@@ -31,10 +31,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests files with valid checksums but invalid names or numbers, as a buggy writer could produce.
- * Each must cause a StorageException that names the file, never a runtime exception.
- */
+/// Tests files with valid checksums but invalid names or numbers, as a buggy writer could produce.
+/// Each must cause a StorageException that names the file, never a runtime exception.
 class StoredFieldValidationTest {
   private static final Path BALLOT = StorageFixture.BALLOT;
   private static final Path COPY = StorageFixture.BALLOT_COPY;
@@ -49,7 +47,7 @@ class StoredFieldValidationTest {
     return disk;
   }
 
-  /** Overwrites a long field and recomputes the checksum. */
+  /// Overwrites a long field and recomputes the checksum.
   private static void put(CrashDisk disk, Path file, int record, int at, long number, int crcAt) {
     byte[] bytes = disk.content(file).clone();
     ByteBuffer out = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
@@ -164,7 +162,7 @@ class StoredFieldValidationTest {
     assertThat(contents(resume(disk))).hasSize(4);
   }
 
-  /** Writes a log directly, bypassing append validation. */
+  /// Writes a log directly, bypassing append validation.
   private static CrashDisk writeUnvalidated(EntryBatch... groups) throws Exception {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk, PACKED);
@@ -203,10 +201,8 @@ class StoredFieldValidationTest {
         StorageFixture.segment(1));
   }
 
-  /**
-   * Bytes 64 and 80 of the term and vote record are reserved for log repair, so only a newer
-   * release sets them (durability.md rule P1).
-   */
+  /// Bytes 64 and 80 of the term and vote record are reserved for log repair, so only a newer
+  /// release sets them (durability.md rule P1).
   @ParameterizedTest
   @ValueSource(ints = {64, 80})
   void logMarkedAsUnderRepairIsRefusedAsANewerFormat(int at) throws Exception {

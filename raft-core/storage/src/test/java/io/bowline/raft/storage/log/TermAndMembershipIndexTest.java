@@ -13,10 +13,8 @@ import io.bowline.raft.protocol.TermRun;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests a log that starts after a snapshot, where only the ID and time of the preceding entry are
- * known.
- */
+/// Tests a log that starts after a snapshot, where only the ID and time of the preceding entry are
+/// known.
 class TermAndMembershipIndexTest {
   private static final EntryId BEFORE = new EntryId(7, 3);
   private static final long TIME_BEFORE = 50;

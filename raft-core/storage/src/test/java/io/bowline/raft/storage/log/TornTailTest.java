@@ -20,12 +20,10 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that recovery drops an incomplete last write instead of reporting corruption (durability.md
- * rule D-b).
- */
+/// Tests that recovery drops an incomplete last write instead of reporting corruption
+/// (durability.md rule D-b).
 class TornTailTest {
-  /** Writes three blocks. The last has one entry and records the first two as durable. */
+  /// Writes three blocks. The last has one entry and records the first two as durable.
   private static CrashDisk threeBlocks(int lastBytes) throws StorageException {
     CrashDisk disk = new CrashDisk();
     RaftStorage storage = bootstrap(disk, PACKED);

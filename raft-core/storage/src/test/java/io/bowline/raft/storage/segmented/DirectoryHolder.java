@@ -7,7 +7,7 @@ import io.bowline.raft.storage.directory.StorageFixture;
 import java.nio.file.Path;
 import java.util.SplittableRandom;
 
-/** A child process that keeps a directory open until its standard input is closed. */
+/// A child process that keeps a directory open until its standard input is closed.
 final class DirectoryHolder {
   private DirectoryHolder() {}
 

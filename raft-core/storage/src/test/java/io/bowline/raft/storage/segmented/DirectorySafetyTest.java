@@ -37,11 +37,9 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests a data directory against deleted locks, symbolic links, loose permissions and interrupts.
- * Without these guards, two processes could write one log, or a link could cause unrelated files to
- * be overwritten or deleted.
- */
+/// Tests a data directory against deleted locks, symbolic links, loose permissions and interrupts.
+/// Without these guards, two processes could write one log, or a link could cause unrelated files
+/// to be overwritten or deleted.
 class DirectorySafetyTest {
   @TempDir Path temp;
   private Path directory = Path.of("");

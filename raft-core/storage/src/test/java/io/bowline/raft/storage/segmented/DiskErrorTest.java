@@ -23,12 +23,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that only resource shortages are retried, and other disk errors are fatal (durability.md
- * rule D-e).
- */
+/// Tests that only resource shortages are retried, and other disk errors are fatal (durability.md
+/// rule D-e).
 class DiskErrorTest {
-  /** While this is set, every file creation on {@link #failingDisk} throws it. */
+  /// While this is set, every file creation on [#failingDisk] throws it.
   private @Nullable IOException createFailure;
 
   private Disk failingDisk() {

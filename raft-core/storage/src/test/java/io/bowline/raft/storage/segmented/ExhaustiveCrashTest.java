@@ -21,14 +21,12 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Cuts the power before each disk operation of a workload, and recovers with every subset of the
- * unsynced sectors and directory entries. Acknowledged entries must survive, and only appended
- * entries may appear.
- */
+/// Cuts the power before each disk operation of a workload, and recovers with every subset of the
+/// unsynced sectors and directory entries. Acknowledged entries must survive, and only appended
+/// entries may appear.
 class ExhaustiveCrashTest {
 
-  /** How far the workload had progressed at the power cut. */
+  /// How far the workload had progressed at the power cut.
   private static final class Progress {
     private final List<List<String>> states = new ArrayList<>();
     private int acknowledged;

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests failed writes, failed fsyncs and a full disk (durability.md rule D-e). */
+/// Tests failed writes, failed fsyncs and a full disk (durability.md rule D-e).
 class FailingDiskTest {
   @Test
   void failedFsyncFailsAllLaterWrites() throws Exception {
@@ -65,7 +65,7 @@ class FailingDiskTest {
     }
   }
 
-  /** Returns a disk that is full after the given number of file creations. */
+  /// Returns a disk that is full after the given number of file creations.
   private static Disk fullAfter(Disk disk, int creates) {
     AtomicInteger created = new AtomicInteger();
     return new InterceptingDisk(disk)
@@ -207,10 +207,8 @@ class FailingDiskTest {
     assertThat(recovered(resume(disk.afterPowerCut(false), SMALL_PACKED))).hasSize(25);
   }
 
-  /**
-   * An fsync that fails while the storage retries after a full disk must be reported as fatal.
-   * Otherwise the node would keep waiting for disk space instead of stopping.
-   */
+  /// An fsync that fails while the storage retries after a full disk must be reported as fatal.
+  /// Otherwise the node would keep waiting for disk space instead of stopping.
   @Test
   void failedFsyncWhileRetryingAllocationIsFatal() throws Exception {
     CrashDisk disk = new CrashDisk();
@@ -253,7 +251,7 @@ class FailingDiskTest {
     assertThat(recovered(resume(disk.afterPowerCut(false)))).isEmpty();
   }
 
-  /** On a copy-on-write file system, even a write to a preallocated segment needs free space. */
+  /// On a copy-on-write file system, even a write to a preallocated segment needs free space.
   @Test
   void idleLogPostponesItsCommitIndexWhileSpaceIsShort() throws Exception {
     CrashDisk disk = new CrashDisk();

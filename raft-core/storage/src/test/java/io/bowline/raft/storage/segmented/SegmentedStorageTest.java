@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the single-group storage on real files, across restarts. */
+/// Tests the single-group storage on real files, across restarts.
 class SegmentedStorageTest {
   private static final ClusterId CLUSTER = ClusterId.of("c1");
   private static final GroupId GROUP = GroupId.of("g1");
@@ -158,7 +158,7 @@ class SegmentedStorageTest {
     }
   }
 
-  /** Returns the size of the log files, including preallocated space. */
+  /// Returns the size of the log files, including preallocated space.
   private long logBytes() throws IOException {
     try (Stream<Path> files = Files.list(directory.resolve("n1/log"))) {
       return files.mapToLong(file -> file.toFile().length()).sum();

@@ -20,12 +20,10 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Tag;
 
-/**
- * Checks random appends, overwrites, votes, idle periods, restarts and crashes against a list
- * model. Acknowledged entries must survive, and only appended entries may appear.
- */
+/// Checks random appends, overwrites, votes, idle periods, restarts and crashes against a list
+/// model. Acknowledged entries must survive, and only appended entries may appear.
 class StorageProperties {
-  /** The storage under test and its expected content. */
+  /// The storage under test and its expected content.
   private static final class Run {
     private final SplittableRandom random;
     private final StorageOptions options;
@@ -118,7 +116,7 @@ class StorageProperties {
       acknowledged = after(batches);
     }
 
-    /** Crashes during an append; a random subset of unsynced changes survives. */
+    /// Crashes during an append; a random subset of unsynced changes survives.
     private void crashInAppend() throws StorageException {
       List<EntryBatch> batches = batches();
       disk.cutBefore(disk.operations() + random.nextInt(4));

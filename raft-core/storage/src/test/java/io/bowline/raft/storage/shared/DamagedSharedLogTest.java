@@ -24,14 +24,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests recovery of a shared log from torn writes and corruption (docs/design/durability.md). */
+/// Tests recovery of a shared log from torn writes and corruption (docs/design/durability.md).
 class DamagedSharedLogTest extends SharedLogTestBase {
   private static final int ENTRIES = 30;
 
-  /**
-   * The directory of an intact log with three segment files. No later write records that its last
-   * entry was fsynced, so damage to that entry looks like an interrupted write.
-   */
+  /// The directory of an intact log with three segment files. No later write records that its last
+  /// entry was fsynced, so damage to that entry looks like an interrupted write.
   private Path intact = Path.of("");
 
   private RaftStorage written;
@@ -46,7 +44,7 @@ class DamagedSharedLogTest extends SharedLogTestBase {
     assertThat(segments(intact)).hasSize(3);
   }
 
-  /** Returns the offsets of a segment's blocks. */
+  /// Returns the offsets of a segment's blocks.
   private static List<Integer> blocks(Path segment) throws IOException {
     byte[] bytes = Files.readAllBytes(segment);
     return IntStream.iterate(BlockHeader.PAGE, at -> at < bytes.length, at -> at + BlockHeader.PAGE)

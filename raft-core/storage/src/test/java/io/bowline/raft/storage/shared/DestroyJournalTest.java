@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 class DestroyJournalTest extends SharedLogTestBase {
   private final CrashDisk disk = new CrashDisk();
 
-  /** Autopilot delays a repair after a restart only on a host that has destroyed a replica. */
+  /// Autopilot delays a repair after a restart only on a host that has destroyed a replica.
   @Test
   void countsAsUsedFromItsFirstEntryOnAlsoAfterAPowerCut() throws IOException {
     open(disk, DIRECTORY);

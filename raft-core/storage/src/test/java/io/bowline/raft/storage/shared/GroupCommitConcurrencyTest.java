@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the shared log's commit with real threads, by holding the writer inside an fsync. */
+/// Tests the shared log's commit with real threads, by holding the writer inside an fsync.
 class GroupCommitConcurrencyTest extends SharedLogTestBase {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -183,7 +183,7 @@ class GroupCommitConcurrencyTest extends SharedLogTestBase {
     }
   }
 
-  /** Leaves out the reserve, whose growth depends on how the writes happen to be batched. */
+  /// Leaves out the reserve, whose growth depends on how the writes happen to be batched.
   private Disk holdingDisk() {
     return new InterceptingDisk(files)
         .before(

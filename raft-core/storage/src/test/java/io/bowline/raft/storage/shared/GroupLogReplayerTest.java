@@ -9,7 +9,7 @@ import io.bowline.raft.storage.shared.format.MetadataCodec;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** Tests the replay of entries that the cleaner has copied out of index order. */
+/// Tests the replay of entries that the cleaner has copied out of index order.
 class GroupLogReplayerTest {
   private static final int COPIES = 400_000;
 

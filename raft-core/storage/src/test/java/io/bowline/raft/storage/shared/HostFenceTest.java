@@ -16,10 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests that all replicas in a restored copy of a host directory are fenced (barred from running)
- * together, and that the directory can then hold new replicas.
- */
+/// Tests that all replicas in a restored copy of a host directory are fenced (barred from running)
+/// together, and that the directory can then hold new replicas.
 class HostFenceTest extends SharedLogTestBase {
   private static final GroupId C = GroupId.of("c");
 

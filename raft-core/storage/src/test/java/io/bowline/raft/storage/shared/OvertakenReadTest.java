@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests a read whose segment the cleaner frees after the read has looked up its entries. */
+/// Tests a read whose segment the cleaner frees after the read has looked up its entries.
 class OvertakenReadTest extends SharedLogTestBase {
   private static final int ENTRIES = 60;
 
@@ -25,7 +25,7 @@ class OvertakenReadTest extends SharedLogTestBase {
   private SharedLog log;
   private RaftStorage storage;
 
-  /** Tiny writes leave mostly padding, so the cleaner has work as soon as it runs. */
+  /// Tiny writes leave mostly padding, so the cleaner has work as soon as it runs.
   @BeforeEach
   void fillLog() throws IOException {
     log =

@@ -16,7 +16,7 @@ import io.bowline.raft.storage.shared.format.SharedLogManifest;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;
 
-/** Pins the bytes with which an identity record in the shared log stores forced recoveries. */
+/// Pins the bytes with which an identity record in the shared log stores forced recoveries.
 class RecoveryHistoryFormatTest {
   @Test
   void recoveriesFollowTheFieldsThatOlderReleasesRead() {

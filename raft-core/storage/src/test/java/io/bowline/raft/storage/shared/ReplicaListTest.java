@@ -31,20 +31,20 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the list of replicas is trusted exactly while it is complete. */
+/// Tests that the list of replicas is trusted exactly while it is complete.
 class ReplicaListTest extends SharedLogTestBase {
   private static final Path LIST = DIRECTORY.resolve(ReplicaList.DIRECTORY);
 
   private final CrashDisk disk = new CrashDisk();
 
-  /** Returns the inventory after a power cut and the loss of the first segment's contents. */
+  /// Returns the inventory after a power cut and the loss of the first segment's contents.
   private DamagedLogInventory inventoryAfterDamage() throws IOException {
     CrashDisk damaged = disk.afterPowerCut(false);
     damaged.overwrite(segment(1), new byte[0]);
     return DamagedLogInventory.read(damaged, DIRECTORY, CLUSTER, NODE);
   }
 
-  /** Returns a disk on which the list stays as it is, as it does under an older release. */
+  /// Returns a disk on which the list stays as it is, as it does under an older release.
   private Disk ignoringTheList() {
     return new ForwardingDisk(disk) {
       @Override

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that both storages survive a lack of disk space or file descriptors. */
+/// Tests that both storages survive a lack of disk space or file descriptors.
 class ResourceShortageTest extends SharedLogTestBase {
   enum Layout {
     GROUP_DIRECTORY,
@@ -156,7 +156,7 @@ class ResourceShortageTest extends SharedLogTestBase {
     }
   }
 
-  /** Repeats a workload that rolls, overwrites and resets, failing a different open each time. */
+  /// Repeats a workload that rolls, overwrites and resets, failing a different open each time.
   @ParameterizedTest
   @EnumSource
   void everyFailedOpenIsRetried(Layout layout) throws IOException {
@@ -167,7 +167,7 @@ class ResourceShortageTest extends SharedLogTestBase {
     assertThat(failing).isGreaterThan(8);
   }
 
-  /** Returns whether the workload reached the failing open. */
+  /// Returns whether the workload reached the failing open.
   private boolean runWithFailingOpen(Layout layout, int failing) throws IOException {
     RaftStorage storage = create(layout);
     StorageFixture.saveBallot(storage, 2);
@@ -213,7 +213,7 @@ class ResourceShortageTest extends SharedLogTestBase {
     return storage;
   }
 
-  /** Appends until a write waits, and then takes away the remaining free space. */
+  /// Appends until a write waits, and then takes away the remaining free space.
   private RaftStorage fillDisk(RaftStorage storage) {
     for (int index = 1; tryAppend(storage, index, 1, 20_000).isDone(); index++) {
       assertThat(index).isLessThan(1000);

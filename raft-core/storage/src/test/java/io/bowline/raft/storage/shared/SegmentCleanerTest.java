@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests that the cleaner always comes to rest, and does not stay there while it has work. */
+/// Tests that the cleaner always comes to rest, and does not stay there while it has work.
 class SegmentCleanerTest extends SharedLogTestBase {
   private final Deque<Runnable> background = new ArrayDeque<>();
   private SharedLog log;
@@ -125,7 +125,7 @@ class SegmentCleanerTest extends SharedLogTestBase {
     assertThat(log.bytes()).isLessThanOrEqualTo(2 * log.liveBytes() + 3 * SEGMENT);
   }
 
-  /** The copies may be old writes, which a damaged end of the log must not drop silently. */
+  /// The copies may be old writes, which a damaged end of the log must not drop silently.
   @ParameterizedTest
   @CsvSource({"20, 0", "40, 1"})
   void warnsOnceIfPaddingKeepsTheLogASegmentAboveItsLimit(int largeEntries, int warnings) {
@@ -162,7 +162,7 @@ class SegmentCleanerTest extends SharedLogTestBase {
     assertThat(drops).isPositive();
   }
 
-  /** Every write restarts the cleaner, so a failed attempt that writes would repeat endlessly. */
+  /// Every write restarts the cleaner, so a failed attempt that writes would repeat endlessly.
   @Test
   void writesNothingWithoutAFileDescriptorAndResumesAtTheNextWrite() {
     for (int i = 0; i < 60; i++) {
@@ -184,7 +184,7 @@ class SegmentCleanerTest extends SharedLogTestBase {
     assertThat(results).endsWith("done").first().asString().contains("Too many open files");
   }
 
-  /** Returns the scrubber's check of the oldest segment, at which the cleaner has paused. */
+  /// Returns the scrubber's check of the oldest segment, at which the cleaner has paused.
   private StoredFile pauseAtAFailedRead() {
     for (int i = 0; i < 60; i++) {
       appendEntry(1);
@@ -230,7 +230,7 @@ class SegmentCleanerTest extends SharedLogTestBase {
     assertThat(background).isEmpty();
   }
 
-  /** Small reads come from the page cache, while those of the scrubber bypass it. */
+  /// Small reads come from the page cache, while those of the scrubber bypass it.
   @Test
   void asksForARepairIfOnlyItsOwnReadsAreCorrupt() throws IOException {
     failedReadsReturnZeros = true;
@@ -240,7 +240,7 @@ class SegmentCleanerTest extends SharedLogTestBase {
     assertThat(check.repair()).containsOnlyKeys(A);
   }
 
-  /** A closed log fails each write at once, and every finished write restarts the cleaner. */
+  /// A closed log fails each write at once, and every finished write restarts the cleaner.
   @Test
   void stopsWritingWhenTheLogClosesOnAFullDisk() {
     for (int i = 0; i < 60; i++) {

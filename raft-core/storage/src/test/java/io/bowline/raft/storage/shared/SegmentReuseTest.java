@@ -23,9 +23,9 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the shared log reuses cleaned segment files safely. */
+/// Tests that the shared log reuses cleaned segment files safely.
 class SegmentReuseTest extends SharedLogTestBase {
-  /** An entry of this size fills a block of two pages. */
+  /// An entry of this size fills a block of two pages.
   private static final int ENTRY_BYTES = 8_000;
 
   private static final Path SPARE = DIRECTORY.resolve("log").resolve(SegmentFiles.name(0));
@@ -87,9 +87,7 @@ class SegmentReuseTest extends SharedLogTestBase {
     assertThat(zeroBytes).isZero();
   }
 
-  /**
-   * The page that is preallocated for a block's proof makes such a file exceed the segment size.
-   */
+  /// The page that is preallocated for a block's proof makes such a file exceed the segment size.
   @Test
   void segmentThatIsFilledToItsLastPageIsReused() throws IOException {
     RaftStorage storage = createReplica(open(disk, DIRECTORY), A);

@@ -18,7 +18,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests what the scrubber and a salvage report about a log whose first segments are cleaned. */
+/// Tests what the scrubber and a salvage report about a log whose first segments are cleaned.
 class SharedLogChecksTest extends SharedLogTestBase {
   private final CrashDisk disk = new CrashDisk();
   private SharedLog log;

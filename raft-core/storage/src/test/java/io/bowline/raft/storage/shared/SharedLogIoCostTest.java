@@ -17,11 +17,11 @@ import java.util.HashMap;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Counts the bytes that the shared log writes. */
+/// Counts the bytes that the shared log writes.
 class SharedLogIoCostTest extends SharedLogTestBase {
   private static final int LARGE_BYTES = 256 << 10;
 
-  /** The bytes written to each file. The disk reserve is a file too, and grows with the log. */
+  /// The bytes written to each file. The disk reserve is a file too, and grows with the log.
   private final Map<DiskFile, Long> writtenBytes = new HashMap<>();
 
   private final Disk disk =

@@ -35,11 +35,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that groups in a shared log share writes and fsyncs while their data stays separate. */
+/// Tests that groups in a shared log share writes and fsyncs while their data stays separate.
 class SharedLogTest extends SharedLogTestBase {
   private static final Path MEMORY = Path.of("/data/host");
 
-  /** While this is set, the flushes of {@link #openPausable} wait in {@link #queued}. */
+  /// While this is set, the flushes of [#openPausable] wait in [#queued].
   private final AtomicBoolean paused = new AtomicBoolean();
 
   private final List<Runnable> queued = new ArrayList<>();
@@ -289,11 +289,9 @@ class SharedLogTest extends SharedLogTestBase {
     assertThat(b.remembered()).isEqualTo(Map.of(new Incarnation(9, 3), new BootId(2, 7)));
   }
 
-  /**
-   * Runs random operations and restarts, and compares each group with an in-memory model. This
-   * covers recovery of old entries that were copied to the end of the log, after newer ones, to
-   * free old files.
-   */
+  /// Runs random operations and restarts, and compares each group with an in-memory model. This
+  /// covers recovery of old entries that were copied to the end of the log, after newer ones, to
+  /// free old files.
   @Test
   void randomOperationsOnThreeGroupsMatchModel() throws IOException {
     SharedLog log = open(directory());

@@ -24,10 +24,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Base class for tests of a shared log on a real disk, with small segments and no background
- * threads.
- */
+/// Base class for tests of a shared log on a real disk, with small segments and no background
+/// threads.
 abstract class SharedLogTestBase {
   static final long SEGMENT = 64 << 10;
   static final GroupId A = GroupId.of("a");
@@ -58,7 +56,7 @@ abstract class SharedLogTestBase {
     return log;
   }
 
-  /** Creates a bootstrapped replica in term 1. */
+  /// Creates a bootstrapped replica in term 1.
   RaftStorage createReplica(SharedLog log, GroupId group) throws StorageException {
     RaftStorage storage =
         StorageFixture.completeBootstrap(
@@ -94,7 +92,7 @@ abstract class SharedLogTestBase {
     return Entries.texts(storage.read(storage.compactedIndex() + 1, Long.MAX_VALUE));
   }
 
-  /** Copies the directory as a process crash would leave it. */
+  /// Copies the directory as a process crash would leave it.
   Path copyOf(Path directory) throws IOException {
     Path copy = Files.createTempDirectory(temp, "copy");
     Files.createDirectory(copy.resolve("log"));

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that a backup is verified down to its chunks, and not only by its outer checksum. */
+/// Tests that a backup is verified down to its chunks, and not only by its outer checksum.
 class BackupFormatTest {
   private static final int HEADER_BYTES = 24;
   private static final Path FILE = Path.of("/backup");
@@ -29,7 +29,7 @@ class BackupFormatTest {
 
   private final CrashDisk disk = new CrashDisk();
 
-  /** Has one chunk each of metadata, sessions, state and footer. */
+  /// Has one chunk each of metadata, sessions, state and footer.
   private final ByteBuffer backup;
 
   BackupFormatTest() throws IOException {
@@ -56,7 +56,7 @@ class BackupFormatTest {
     backup.putInt(at, FieldCodec.checksum(backup, from, length, new CRC32C()));
   }
 
-  /** Makes the outer checksum match the edits, and expects both readers to refuse the backup. */
+  /// Makes the outer checksum match the edits, and expects both readers to refuse the backup.
   private void assertRefused(String reason) throws IOException {
     int end = backup.capacity() - Integer.BYTES;
     setChecksum(end, 0, end);

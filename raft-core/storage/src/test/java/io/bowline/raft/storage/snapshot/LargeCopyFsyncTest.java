@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that each copy of a snapshot of 40 MiB is fsynced after 32 MiB, and again at its end. */
+/// Tests that each copy of a snapshot of 40 MiB is fsynced after 32 MiB, and again at its end.
 class LargeCopyFsyncTest {
   private static final int STATE_MIB = 40;
   private static final SnapshotMeta META = Snapshots.meta(7);
@@ -34,7 +34,7 @@ class LargeCopyFsyncTest {
 
   @TempDir private Path directory;
 
-  /** The MiB that the file had reached at each fsync. */
+  /// The MiB that the file had reached at each fsync.
   private final List<Long> fsyncs = new ArrayList<>();
 
   private long writtenBytes;

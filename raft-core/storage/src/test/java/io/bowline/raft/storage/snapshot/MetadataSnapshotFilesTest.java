@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** Tests how {@link SnapshotFiles} keeps metadata snapshots and full ones apart. */
+/// Tests how [SnapshotFiles] keeps metadata snapshots and full ones apart.
 class MetadataSnapshotFilesTest {
   private final CrashDisk disk = new CrashDisk();
   private final SnapshotFiles files = Snapshots.on(disk);

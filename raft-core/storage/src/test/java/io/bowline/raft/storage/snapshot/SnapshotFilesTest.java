@@ -23,10 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests that published snapshots are intact, failed ones leave no files, and two are retained
- * (durability.md rules F7, P6).
- */
+/// Tests that published snapshots are intact, failed ones leave no files, and two are retained
+/// (durability.md rules F7, P6).
 class SnapshotFilesTest {
   private final CrashDisk disk = new CrashDisk();
 
@@ -40,7 +38,7 @@ class SnapshotFilesTest {
     Snapshots.assertIntact(Snapshots.on(disk), new EntryId(7, 3), bytes, bytes);
   }
 
-  /** The name and the empty content are a stored format. */
+  /// The name and the empty content are a stored format.
   @Test
   void restoreMarkerIsAnEmptyFileThatSurvivesAPowerCut() throws Exception {
     SnapshotFiles files = Snapshots.on(disk);
@@ -80,7 +78,7 @@ class SnapshotFilesTest {
     assertThat(disk.files()).containsExactlyInAnyOrder(Snapshots.file(4), Snapshots.file(5));
   }
 
-  /** A restore skips a missing snapshot, but retries a read error and finally halts the node. */
+  /// A restore skips a missing snapshot, but retries a read error and finally halts the node.
   @Test
   void snapshotDeletedAfterListingCountsAsMissingAndNotAsAReadError() throws Exception {
     SnapshotFiles files = Snapshots.on(disk);
@@ -138,7 +136,7 @@ class SnapshotFilesTest {
     assertThatThrownBy(() -> writer.state(0)).isInstanceOf(IllegalStateException.class);
   }
 
-  /** Flips a bit in every non-zero byte, and truncates the file at every chunk boundary. */
+  /// Flips a bit in every non-zero byte, and truncates the file at every chunk boundary.
   @Test
   void anyBitFlipOrTruncationIsDetected() throws Exception {
     SnapshotFiles files = Snapshots.on(disk);
@@ -183,7 +181,7 @@ class SnapshotFilesTest {
     requireDamaged(mixed);
   }
 
-  /** A corrupt snapshot must not cause the previous one to be deleted (durability.md rule P6). */
+  /// A corrupt snapshot must not cause the previous one to be deleted (durability.md rule P6).
   @Test
   void corruptSnapshotIsIgnoredAndDeletedOnceReplaced() throws Exception {
     SnapshotFiles files = Snapshots.on(disk);
@@ -292,7 +290,7 @@ class SnapshotFilesTest {
     assertThat(disk.files()).containsExactly(Snapshots.file(1));
   }
 
-  /** Cuts the power before each operation, with every subset of unsynced changes surviving. */
+  /// Cuts the power before each operation, with every subset of unsynced changes surviving.
   @Test
   void publishedSnapshotSurvivesCrashAtAnyPoint() throws Exception {
     CrashDisk intact = new CrashDisk();

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests that snapshot fields are validated even if their checksums are correct. */
+/// Tests that snapshot fields are validated even if their checksums are correct.
 class SnapshotMetadataCodecTest {
   private static final SnapshotMeta META = Snapshots.meta(10);
   private static final long POSITION = 8192;
@@ -75,7 +75,7 @@ class SnapshotMetadataCodecTest {
     }
   }
 
-  /** Decodes a state chunk of {@code payload} zeros after overwriting one header field. */
+  /// Decodes a state chunk of `payload` zeros after overwriting one header field.
   private static SnapshotChunkHeader chunk(int payload, int field, int value, int found)
       throws IOException {
     ByteBuffer in = FieldCodec.buffer(SnapshotChunkHeader.HEADER_BYTES + payload);

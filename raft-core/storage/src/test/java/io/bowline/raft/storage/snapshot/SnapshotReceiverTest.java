@@ -21,10 +21,8 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests receiving a leader's snapshot in chunks, and resuming a partial transfer (durability.md
- * rule F7).
- */
+/// Tests receiving a leader's snapshot in chunks, and resuming a partial transfer (durability.md
+/// rule F7).
 class SnapshotReceiverTest {
   private static final int STATE = 600_000;
   private static final EntryId LAST = new EntryId(7, 3);
@@ -82,7 +80,7 @@ class SnapshotReceiverTest {
     assertThat(disk.files()).containsExactly(Snapshots.file(7));
   }
 
-  /** The leader repeats a chunk if the reply to the last one is lost. */
+  /// The leader repeats a chunk if the reply to the last one is lost.
   @Test
   void chunkOfAPublishedSnapshotIsAnsweredWithItsSizeAndNotStored() throws IOException {
     SnapshotFiles files = files(disk);
@@ -176,10 +174,8 @@ class SnapshotReceiverTest {
     assertThat(receiver.store(chunk(sent.meta().id(), 4096, half), FREE)).isEqualTo(4096);
   }
 
-  /**
-   * The file is corrupted between receipt and verification. The transfer resumes at the corrupt
-   * chunk.
-   */
+  /// The file is corrupted between receipt and verification. The transfer resumes at the corrupt
+  /// chunk.
   @Test
   void snapshotCorruptedOnDiskIsNotPublished() throws IOException {
     SnapshotFiles files = files(disk);
@@ -196,10 +192,8 @@ class SnapshotReceiverTest {
     assertThat(files.kept()).containsExactly(LAST);
   }
 
-  /**
-   * Appends zeros to the received file, and expects the transfer to restart. A power cut can leave
-   * such a file, by persisting its length without its content.
-   */
+  /// Appends zeros to the received file, and expects the transfer to restart. A power cut can leave
+  /// such a file, by persisting its length without its content.
   @Test
   void fileWithWrongLengthRestartsTransfer() throws IOException {
     SnapshotFiles files = files(disk);
@@ -234,10 +228,8 @@ class SnapshotReceiverTest {
     assertThat(disk.files()).containsExactlyInAnyOrder(Snapshots.file(6), Snapshots.file(8));
   }
 
-  /**
-   * The transfer must restart, because retrying the fsync could succeed without writing anything
-   * (durability.md rule D-e).
-   */
+  /// The transfer must restart, because retrying the fsync could succeed without writing anything
+  /// (durability.md rule D-e).
   @Test
   void failedFsyncRestartsTransfer() throws IOException {
     SnapshotFiles files = files(disk);
@@ -253,10 +245,8 @@ class SnapshotReceiverTest {
     Snapshots.assertIntact(files(disk.afterPowerCut(false)), LAST, 50_000, STATE);
   }
 
-  /**
-   * After a failed fsync, readable chunks may exist only in the page cache, so they must be written
-   * again (durability.md rule D-h).
-   */
+  /// After a failed fsync, readable chunks may exist only in the page cache, so they must be
+  /// written again (durability.md rule D-h).
   @Test
   void restartRewritesChunksAfterFailedFsync() throws IOException {
     SnapshotFiles files = files(disk);

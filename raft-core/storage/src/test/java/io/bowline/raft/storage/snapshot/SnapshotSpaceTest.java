@@ -14,7 +14,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** Tests that snapshots use the free space up to the log's reserve, and never the reserve. */
+/// Tests that snapshots use the free space up to the log's reserve, and never the reserve.
 class SnapshotSpaceTest {
   private static final long RESERVE = 1_000_000;
   private static final EntryId LAST = new EntryId(7, 3);

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Tests that snapshot streams follow the java.io contracts and end at their section's boundary. */
+/// Tests that snapshot streams follow the java.io contracts and end at their section's boundary.
 class SnapshotStreamsTest {
   private static final EntryId LAST = new EntryId(5, 3);
 

@@ -27,10 +27,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs the three steps of {@code bowline disaster} for states in memory. Every node from n1 to n5
- * without a report counts as lost.
- */
+/// Runs the three steps of `bowline disaster` for states in memory. Every node from n1 to n5
+/// without a report counts as lost.
 public final class DisasterDrill {
   private final DisasterRecovery recovery =
       new DisasterRecovery(new FileDisk(), new SecureRandom(), null, _ -> {});
@@ -43,7 +41,7 @@ public final class DisasterDrill {
 
   public DisasterDrill() {}
 
-  /** Returns the plan's text, with single spaces. Applies the plan unless it is refused. */
+  /// Returns the plan's text, with single spaces. Applies the plan unless it is refused.
   public String run(Path... directories) throws IOException {
     List<Report> reports = new ArrayList<>();
     for (Path path : directories) {
@@ -76,7 +74,7 @@ public final class DisasterDrill {
     return PlanText.of(plan).replaceAll(" +", " ");
   }
 
-  /** The command needs real files, so this runs it on copies, and copies the new files back. */
+  /// The command needs real files, so this runs it on copies, and copies the new files back.
   String run(CrashDisk disk, Path... directories) throws IOException {
     Path root = Files.createTempDirectory("disaster");
     try {

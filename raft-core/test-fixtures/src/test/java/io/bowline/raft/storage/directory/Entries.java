@@ -8,11 +8,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Builds test entries and formats them for assertions. */
+/// Builds test entries and formats them for assertions.
 public final class Entries {
   private Entries() {}
 
-  /** {@code count} entries of one term whose payloads are {@code bytes} long and all different. */
+  /// `count` entries of one term whose payloads are `bytes` long and all different.
   public static EntryBatch batch(long first, long term, int count, int bytes) {
     EntryBatch.Builder builder =
         EntryBatch.builder(new EntryId(first, term), count, (long) count * bytes, first * 1000);
@@ -22,7 +22,7 @@ public final class Entries {
     return builder.build();
   }
 
-  /** One membership entry. */
+  /// One membership entry.
   public static EntryBatch membership(long index, long term, Membership membership) {
     byte[] payload = membership.encode();
     return EntryBatch.builder(new EntryId(index, term), 1, payload.length, index * 1000)
@@ -39,7 +39,7 @@ public final class Entries {
     return payload;
   }
 
-  /** Each entry as {@code index@term:length}. */
+  /// Each entry as `index@term:length`.
   public static List<String> texts(EntryBatch batch) {
     List<String> texts = new ArrayList<>();
     EntryBatch.Cursor cursor = batch.cursor();

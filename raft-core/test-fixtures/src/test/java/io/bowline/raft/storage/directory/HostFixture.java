@@ -34,7 +34,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The host directories of the nodes n1, n2 and so on, all on one disk. */
+/// The host directories of the nodes n1, n2 and so on, all on one disk.
 final class HostFixture {
   final CrashDisk disk = new CrashDisk();
   final SplittableRandom random = new SplittableRandom(3);
@@ -63,7 +63,7 @@ final class HostFixture {
     return Objects.requireNonNull(running.get(node));
   }
 
-  /** Bootstraps a group on the first nodes, with one entry of term 3. Returns its membership. */
+  /// Bootstraps a group on the first nodes, with one entry of term 3. Returns its membership.
   Membership create(String name, int voters) throws StorageException {
     GroupId group = GroupId.of(name);
     Membership list =
@@ -98,7 +98,7 @@ final class HostFixture {
     StorageFixture.append(replica(group, node), entries);
   }
 
-  /** Stores a snapshot of term 3 with the replica's bootstrap record. */
+  /// Stores a snapshot of term 3 with the replica's bootstrap record.
   static void snapshot(RaftStorage storage, long index) throws IOException {
     Membership record = Objects.requireNonNull(storage.identity().founding().record());
     snapshot(storage, index, new EntryBatch.MembershipAt(EntryId.ZERO, record));
@@ -123,7 +123,7 @@ final class HostFixture {
     running.clear();
   }
 
-  /** Flips a bit in the last occurrence of a text in a node's log. */
+  /// Flips a bit in the last occurrence of a text in a node's log.
   void corrupt(int node, String text) {
     Path log = directory(node).resolve("log");
     List<String> names = disk.list(log);
@@ -144,14 +144,14 @@ final class HostFixture {
     on.overwrite(file, bytes);
   }
 
-  /** Stops all hosts, and recovers the groups from these nodes' directories. */
+  /// Stops all hosts, and recovers the groups from these nodes' directories.
   String recover(int... nodes) throws IOException {
     stop();
     return drill.run(
         disk, Arrays.stream(nodes).mapToObj(HostFixture::directory).toArray(Path[]::new));
   }
 
-  /** Copies all groups of n1's corrupt directory to the target, and returns the record of that. */
+  /// Copies all groups of n1's corrupt directory to the target, and returns the record of that.
   String salvage(CrashDisk on, Path target) throws IOException {
     HostSalvage salvage = new HostSalvage(on, directory(1), null, null);
     on.createDirectories(target);

@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** Ages a stopped directory of either layout, as a release without the boots file would. */
+/// Ages a stopped directory of either layout, as a release without the boots file would.
 public final class ManyStarts {
   private ManyStarts() {}
 
-  /** Adds starts to the history in the identity file. */
+  /// Adds starts to the history in the identity file.
   public static void add(Path directory, long count) throws IOException {
     Disk disk = new FileDisk();
     if (SharedLogInspection.isHostDirectory(disk, directory)) {

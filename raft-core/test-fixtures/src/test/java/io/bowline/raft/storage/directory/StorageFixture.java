@@ -29,13 +29,13 @@ import java.util.Locale;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
-/** Constants and helpers for testing one node's storage, usually on a {@link CrashDisk}. */
+/// Constants and helpers for testing one node's storage, usually on a [CrashDisk].
 public final class StorageFixture {
   public static final ClusterId CLUSTER = ClusterId.of("c1");
   public static final GroupId GROUP = GroupId.of("g1");
   public static final NodeId NODE = NodeId.of("n1");
 
-  /** At feature level 1, like the golden files, so that a test can raise it. */
+  /// At feature level 1, like the golden files, so that a test can raise it.
   public static final Membership INITIAL =
       Membership.of(Member.voter(NODE, "localhost:1"), Member.voter(NodeId.of("n2"), "localhost:2"))
           .withFeatureLevel(1);
@@ -49,7 +49,7 @@ public final class StorageFixture {
   public static final Path LOG = DIRECTORY.resolve("log");
   public static final StorageOptions SMALL = StorageOptions.defaults().withSegmentBytes(64 << 10);
 
-  /** Packs blocks at 512 bytes, for tests that damage or count the bytes at given offsets. */
+  /// Packs blocks at 512 bytes, for tests that damage or count the bytes at given offsets.
   public static final StorageOptions PACKED = StorageOptions.defaults().withBlockAlignment(512);
 
   public static final StorageOptions SMALL_PACKED = SMALL.withBlockAlignment(512);
@@ -81,7 +81,7 @@ public final class StorageFixture {
         on(disk, options).bootstrap(CLUSTER, GROUP, NODE, INITIAL, new SplittableRandom(1)));
   }
 
-  /** Completes bootstrap unless it is already complete. */
+  /// Completes bootstrap unless it is already complete.
   public static RaftStorage completeBootstrap(RaftStorage storage) throws StorageException {
     if (!storage.identity().founding().isComplete()) {
       storage.saveFounding(Founding.complete(bootstrapRecord(storage)));
@@ -89,7 +89,7 @@ public final class StorageFixture {
     return storage;
   }
 
-  /** Returns the initial membership of a group that consists of this replica and {@link #OTHER}. */
+  /// Returns the initial membership of a group that consists of this replica and [#OTHER].
   public static Membership bootstrapRecord(RaftStorage storage) {
     return INITIAL
         .naming(NODE, storage.identity().incarnation())
@@ -105,7 +105,7 @@ public final class StorageFixture {
     return on(disk, options).resume(CLUSTER, GROUP, NODE, random);
   }
 
-  /** Appends the batches; returns the failure, or null on success. */
+  /// Appends the batches; returns the failure, or null on success.
   public static @Nullable IOException tryAppend(RaftStorage storage, EntryBatch... batches) {
     List<@Nullable IOException> results = new ArrayList<>();
     storage.append(List.of(batches), 0, results::add);
@@ -140,7 +140,7 @@ public final class StorageFixture {
     assertThat(results).containsExactly((IOException) null);
   }
 
-  /** Reads the entire log as {@code index@term:length} strings, checking that it has no gaps. */
+  /// Reads the entire log as `index@term:length` strings, checking that it has no gaps.
   public static List<String> contents(RaftStorage storage) throws StorageException {
     List<String> all = new ArrayList<>();
     EntryId last = EntryId.ZERO;
@@ -155,7 +155,7 @@ public final class StorageFixture {
     }
   }
 
-  /** Like {@link #contents}, and also checks that the recovered log summary matches the entries. */
+  /// Like [#contents], and also checks that the recovered log summary matches the entries.
   public static List<String> recovered(RaftStorage storage) throws StorageException {
     List<String> all = contents(storage);
     List<String> ids = new ArrayList<>();

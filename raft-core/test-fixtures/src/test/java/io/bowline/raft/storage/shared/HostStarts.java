@@ -7,11 +7,11 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.function.UnaryOperator;
 
-/** Lets tests in other packages age a host directory. */
+/// Lets tests in other packages age a host directory.
 public final class HostStarts {
   private HostStarts() {}
 
-  /** Replaces the history of starts in the manifest, and touches no other file. */
+  /// Replaces the history of starts in the manifest, and touches no other file.
   public static void update(Disk disk, Path directory, UnaryOperator<Starts> change)
       throws IOException {
     SharedLogManifest old = SharedLogManifest.read(disk, directory);

@@ -15,7 +15,7 @@ import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.Random;
 
-/** Creates test snapshots whose content is derived from their index. */
+/// Creates test snapshots whose content is derived from their index.
 public final class Snapshots {
   public static final Path DIRECTORY = Path.of("/data/n1/snapshots");
   public static final SnapshotPace FREE = SnapshotPace.FREE;
@@ -45,7 +45,7 @@ public final class Snapshots {
         new MembershipAt(new EntryId(1, 1), founding));
   }
 
-  /** Like {@link #meta}, in a group that may take metadata snapshots. */
+  /// Like [#meta], in a group that may take metadata snapshots.
   public static SnapshotMeta metaAtLevel3(long index) {
     SnapshotMeta meta = meta(index);
     MembershipAt raised =
@@ -59,7 +59,7 @@ public final class Snapshots {
     return bytes;
   }
 
-  /** Publishes a snapshot with the given session and state sizes in bytes. */
+  /// Publishes a snapshot with the given session and state sizes in bytes.
   public static void publish(SnapshotFiles files, long index, int sessions, int state)
       throws StorageException {
     try (SnapshotWriter writer = files.create(meta(index), FREE)) {
@@ -77,7 +77,7 @@ public final class Snapshots {
     out.write(bytes, third, bytes.length - third);
   }
 
-  /** Asserts that the snapshot contains exactly what {@link #publish} wrote. */
+  /// Asserts that the snapshot contains exactly what [#publish] wrote.
   public static void assertIntact(SnapshotFiles files, EntryId last, int sessions, int state)
       throws IOException {
     try (SnapshotReader reader = files.open(last, FREE)) {

@@ -10,25 +10,21 @@ import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/**
- * Records an operator's statement that a directory is not a restored copy. A replica needs that
- * when a peer remembers a start that is older than all its records (identity.md rule 12).
- */
+/// Records an operator's statement that a directory is not a restored copy. A replica needs that
+/// when a peer remembers a start that is older than all its records (identity.md rule 12).
 public final class Confirmation {
   private static final String HOLDER = "bowline confirm";
 
   private Confirmation() {}
 
-  /**
-   * Makes the replicas in a stopped node's directory accept the past starts that they cannot check.
-   * It does not lift a fence, and a later copy of the directory is still detected. Blocks until the
-   * confirmation is durable.
-   *
-   * @param disk the file system
-   * @param directory a group's own directory or a host directory
-   * @throws DirectoryRefusedException if the directory holds no storage or is in use
-   * @throws StorageException if a file cannot be read or written
-   */
+  /// Makes the replicas in a stopped node's directory accept the past starts that they cannot
+  /// check. It does not lift a fence, and a later copy of the directory is still detected. Blocks
+  /// until the confirmation is durable.
+  ///
+  /// @param disk the file system
+  /// @param directory a group's own directory or a host directory
+  /// @throws DirectoryRefusedException if the directory holds no storage or is in use
+  /// @throws StorageException if a file cannot be read or written
   public static void confirm(Disk disk, Path directory)
       throws DirectoryRefusedException, StorageException {
     try {

@@ -19,19 +19,15 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Creates a group's data directory from existing data, for a restore, import or migration.
- *
- * <p>The identity file is written first, with a fence that prevents any node from starting. The
- * fence is removed after everything else is durable. A node therefore never starts on a partial
- * directory, and a command that is repeated after a crash recognizes its own leftovers by the
- * fence.
- */
+/// Creates a group's data directory from existing data, for a restore, import or migration.
+///
+/// The identity file is written first, with a fence that prevents any node from starting. The fence
+/// is removed after everything else is durable. A node therefore never starts on a partial
+/// directory, and a command that is repeated after a crash recognizes its own leftovers by the
+/// fence.
 final class DirectoryCreator {
-  /**
-   * Fills the new directory. An implementation must call {@link #begin}, write the log and
-   * snapshots, and then call {@link #finish}.
-   */
+  /// Fills the new directory. An implementation must call [#begin], write the log and snapshots,
+  /// and then call [#finish].
   interface ContentWriter<T> {
     T write() throws IOException;
   }
@@ -43,10 +39,8 @@ final class DirectoryCreator {
   private final String command;
   private final List<Path> subdirectories;
 
-  /**
-   * The reason that blocks startup while the directory is incomplete. It is stored in the identity
-   * file and compared by later releases, so the text must not change.
-   */
+  /// The reason that blocks startup while the directory is incomplete. It is stored in the identity
+  /// file and compared by later releases, so the text must not change.
   private final String fence;
 
   DirectoryCreator(Disk disk, Path directory, String command) {
@@ -60,13 +54,13 @@ final class DirectoryCreator {
     this.fence = (command.equals("import") ? "an " : "a ") + command + FENCE_SUFFIX;
   }
 
-  /** Returns whether an interrupted restore, import or migration wrote this identity. */
+  /// Returns whether an interrupted restore, import or migration wrote this identity.
   static boolean isIncomplete(Identity identity) {
     String fence = identity.fence();
     return fence != null && fence.endsWith(FENCE_SUFFIX);
   }
 
-  /** Runs the writer under the directory lock, and removes its files if it fails. */
+  /// Runs the writer under the directory lock, and removes its files if it fails.
   <T> T create(ContentWriter<T> writer) throws IOException {
     // Check before locking too, so that a refused directory does not get a lock file.
     requireEmpty();
@@ -102,10 +96,8 @@ final class DirectoryCreator {
     OfflineDirectory.replaceIdentity(disk, directory, identity);
   }
 
-  /**
-   * Throws unless the target directory is empty, or holds only files left by an interrupted run of
-   * the same command.
-   */
+  /// Throws unless the target directory is empty, or holds only files left by an interrupted run of
+  /// the same command.
   private void requireEmpty() throws IOException {
     UnfinishedRebuild.requireComplete(disk, directory);
     Identity found = readIdentity();
@@ -125,11 +117,9 @@ final class DirectoryCreator {
     }
   }
 
-  /**
-   * Deletes the directory's data. The identity file is first marked as unusable, so that no node
-   * starts on half-deleted data. That file is deleted last, so that a retry after a crash still
-   * sees the fence and knows that it may delete the rest.
-   */
+  /// Deletes the directory's data. The identity file is first marked as unusable, so that no node
+  /// starts on half-deleted data. That file is deleted last, so that a retry after a crash still
+  /// sees the fence and knows that it may delete the rest.
   private void clear() throws IOException {
     Identity found = readIdentity();
     if (found != null && !found.fenced()) {

@@ -11,15 +11,13 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 
-/** Reads the identity of a stopped node's directory without changing anything. Thread-safe. */
+/// Reads the identity of a stopped node's directory without changing anything. Thread-safe.
 public final class DirectoryInspector {
   private DirectoryInspector() {}
 
-  /**
-   * Reads the directory's identity, including its bootstrap state.
-   *
-   * @throws StorageException if the storage is missing, unreadable or in use
-   */
+  /// Reads the directory's identity, including its bootstrap state.
+  ///
+  /// @throws StorageException if the storage is missing, unreadable or in use
   public static Identity identityOf(Path directory) throws StorageException {
     UnfinishedRebuild.requireInspectable(FileDisk.forReading(), directory, false);
     Identity identity = read(directory);

@@ -2,35 +2,31 @@ package io.bowline.raft.storage.directory;
 
 import java.io.IOException;
 
-/**
- * Thrown when {@link Renewal}, {@link DisasterRecovery} or {@link Restoration} refuses a request.
- * The directory is unchanged.
- */
+/// Thrown when [Renewal], [DisasterRecovery] or [Restoration] refuses a request. The directory is
+/// unchanged.
 public final class DirectoryRefusedException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  /** The reason for a refusal. The exception message gives the remedy. */
+  /// The reason for a refusal. The exception message gives the remedy.
   public enum Reason {
-    /** The directory has no identity file. */
+    /// The directory has no identity file.
     NO_DIRECTORY,
-    /** The target directory is not empty. */
+    /// The target directory is not empty.
     NOT_EMPTY,
-    /** A running process has the directory open. */
+    /// A running process has the directory open.
     RUNNING,
-    /** The replica has log entries, but never completed bootstrap. */
+    /// The replica has log entries, but never completed bootstrap.
     NOT_FOUNDED,
-    /** The log is corrupt. */
+    /// The log is corrupt.
     DAMAGED,
-    /**
-     * The replica is its group's only voter. A renewal would turn it into a new replica that a
-     * leader must add to the group, and no leader could exist.
-     */
+    /// The replica is its group's only voter. A renewal would turn it into a new replica that a
+    /// leader must add to the group, and no leader could exist.
     ONLY_VOTER,
-    /** An earlier recovery of this directory is unfinished. */
+    /// An earlier recovery of this directory is unfinished.
     RECOVERY_BEGUN,
-    /** A rebuild from peers is unfinished, and the files that it set aside may hold more data. */
+    /// A rebuild from peers is unfinished, and the files that it set aside may hold more data.
     REBUILDING,
-    /** An interrupted restore or migration left the directory incomplete. */
+    /// An interrupted restore or migration left the directory incomplete.
     INCOMPLETE
   }
 
@@ -41,7 +37,7 @@ public final class DirectoryRefusedException extends IOException {
     this.reason = reason;
   }
 
-  /** Returns the reason for the refusal. */
+  /// Returns the reason for the refusal.
   public Reason reason() {
     return reason;
   }

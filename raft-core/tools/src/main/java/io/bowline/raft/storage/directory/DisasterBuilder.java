@@ -37,14 +37,12 @@ import java.util.function.ObjDoubleConsumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Writes the new directory of a disaster's plan, with {@link Recovery}, {@link Restoration} and
- * {@link HostSalvage}. It reads each old host directory once, and opens the new one once, however
- * many groups they have.
- */
+/// Writes the new directory of a disaster's plan, with [Recovery], [Restoration] and [HostSalvage].
+/// It reads each old host directory once, and opens the new one once, however many groups they
+/// have.
 final class DisasterBuilder implements LogStore.Builder {
 
-  /** A restore of this size takes long enough to need progress lines of its own. */
+  /// A restore of this size takes long enough to need progress lines of its own.
   private static final long LARGE_BYTES = 64 << 20;
 
   private final Disk disk;
@@ -54,7 +52,7 @@ final class DisasterBuilder implements LogStore.Builder {
   private final RandomGenerator random;
   private final Map<Path, StoppedLogs> sources = new LinkedHashMap<>();
 
-  /** Null for a group's own directory. */
+  /// Null for a group's own directory.
   private @Nullable SharedLogEditor editor;
 
   DisasterBuilder(
@@ -70,7 +68,7 @@ final class DisasterBuilder implements LogStore.Builder {
     this.target = target;
   }
 
-  /** Fills the new directory with the given groups of the old one, and returns this builder. */
+  /// Fills the new directory with the given groups of the old one, and returns this builder.
   DisasterBuilder keep(Path old, Set<GroupId> kept) throws IOException {
     if (!kept.isEmpty()) {
       progress.accept("copying the groups that stay");
@@ -167,12 +165,12 @@ final class DisasterBuilder implements LogStore.Builder {
     }
   }
 
-  /** The host would otherwise tell the application to delete the new replica's database. */
+  /// The host would otherwise tell the application to delete the new replica's database.
   private void cancelDestroy(GroupId group) throws IOException {
     new DestroyJournal(disk, target).remove(group);
   }
 
-  /** Returns options whose settings the restore replaces by the old group's. */
+  /// Returns options whose settings the restore replaces by the old group's.
   static Restoration.Wish restoreOptions(Replace decision) {
     Directory owner = decision.recipe().end().directory();
     return new Restoration.Wish(

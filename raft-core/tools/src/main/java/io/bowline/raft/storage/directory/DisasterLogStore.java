@@ -24,16 +24,16 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Gives {@link DisasterRecovery} access to log directories. */
+/// Gives [DisasterRecovery] access to log directories.
 final class DisasterLogStore implements LogStore {
-  /** Stored in the fence, and compared by later releases, so the text must not change. */
+  /// Stored in the fence, and compared by later releases, so the text must not change.
   private static final String COMMAND = "bowline disaster apply of plan ";
 
   private static final Pattern FENCE = Pattern.compile("a " + COMMAND + "([0-9a-f]{8}) .*");
 
   private final Disk locking;
 
-  /** Grants every lock, because the caller already holds the one that counts. */
+  /// Grants every lock, because the caller already holds the one that counts.
   private final Disk disk;
 
   private final RandomGenerator random;
@@ -62,11 +62,9 @@ final class DisasterLogStore implements LogStore {
     return StoppedLogs.read(disk, directory, given, fencingPlan(directory) != null);
   }
 
-  /**
-   * Uses a group's identity file in both layouts, because that of a host directory has no fence. A
-   * node takes neither a fence nor the other layout's file for corruption, and so starts no
-   * rebuild.
-   */
+  /// Uses a group's identity file in both layouts, because that of a host directory has no fence. A
+  /// node takes neither a fence nor the other layout's file for corruption, and so starts no
+  /// rebuild.
   @Override
   public void fence(Directory directory, String planCode) throws IOException {
     Identity placeholder =

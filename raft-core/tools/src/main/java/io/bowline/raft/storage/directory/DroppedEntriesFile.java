@@ -15,14 +15,12 @@ import java.nio.file.Path;
 import java.util.Base64;
 import java.util.Objects;
 
-/**
- * Saves the entries that a recovery drops, as text for the operator. Each line has an entry's
- * {@code INDEX@TERM}, its type, and its payload in Base64, without a session's header.
- */
+/// Saves the entries that a recovery drops, as text for the operator. Each line has an entry's
+/// `INDEX@TERM`, its type, and its payload in Base64, without a session's header.
 final class DroppedEntriesFile {
   private DroppedEntriesFile() {}
 
-  /** Writes a new file, and returns when it is durable. Both indexes are included. */
+  /// Writes a new file, and returns when it is durable. Both indexes are included.
   static void write(Disk disk, Path path, long firstIndex, long lastIndex, EntrySource log)
       throws IOException {
     try (DiskFile file = disk.create(path)) {

@@ -23,9 +23,9 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Decides what a {@link HostSalvage} does with one replica, and writes its successor. */
+/// Decides what a [HostSalvage] does with one replica, and writes its successor.
 final class GroupSalvage {
-  /** Stored by earlier releases, so the text must not change. */
+  /// Stored by earlier releases, so the text must not change.
   static final String SOLE_VOTER_FENCE =
       "it is the salvaged copy of a fenced sole voter, which only bowline recover can revive";
 
@@ -41,7 +41,7 @@ final class GroupSalvage {
     this.state = survivor.state();
   }
 
-  /** Returns null if too little is known about the replica to give it an identity. */
+  /// Returns null if too little is known about the replica to give it an identity.
   static @Nullable GroupSalvage of(
       Disk disk, SalvagedLog log, SalvagedReplica replica, DestroyJournal destroys)
       throws IOException {
@@ -62,10 +62,8 @@ final class GroupSalvage {
     return new GroupSalvage(replica, new Survivor(identity, state, destroyBegun));
   }
 
-  /**
-   * Returns the replica's identity. A replica stores a term only after bootstrap has completed, so
-   * an identity that says otherwise was superseded in a lost block.
-   */
+  /// Returns the replica's identity. A replica stores a term only after bootstrap has completed, so
+  /// an identity that says otherwise was superseded in a lost block.
   private static @Nullable Identity identity(
       SalvagedLog log, SalvagedReplica replica, RecoverableState state) {
     Identity found = replica.identity();
@@ -103,7 +101,7 @@ final class GroupSalvage {
     return record == null ? found : found.movedTo(Founding.complete(record));
   }
 
-  /** A sole voter cannot rejoin, for the reason given in {@link Renewal}. */
+  /// A sole voter cannot rejoin, for the reason given in [Renewal].
   private boolean canRejoin() {
     if (SOLE_VOTER_FENCE.equals(old.fence())) {
       return false;
@@ -121,7 +119,7 @@ final class GroupSalvage {
     return ExpectedLogBounds.isOnlyVoter(old, survivor.membership());
   }
 
-  /** A log is useless without the bootstrap record of the group that wrote it. */
+  /// A log is useless without the bootstrap record of the group that wrote it.
   private EntryId last() {
     return old.founding().mayHaveLog() ? state.last() : EntryId.ZERO;
   }
@@ -134,7 +132,7 @@ final class GroupSalvage {
     return old.group();
   }
 
-  /** Describes the old replica for a disaster's plan, which alone may recover a sole voter. */
+  /// Describes the old replica for a disaster's plan, which alone may recover a sole voter.
   StoppedReplica asStoppedReplica() {
     Set<Flag> flags = EnumSet.noneOf(Flag.class);
     if (canRejoin()) {
@@ -149,7 +147,7 @@ final class GroupSalvage {
     return new StoppedReplica(survivor, replica.snapshotDirectory(), replica::read, flags);
   }
 
-  /** Says what the group keeps, and what it may lose. {@link SalvageRecords} reads this text. */
+  /// Says what the group keeps, and what it may lose. [SalvageRecords] reads this text.
   String describe() {
     String loss;
     if (losesEntries()) {
@@ -165,7 +163,7 @@ final class GroupSalvage {
     return "keeps entries up to " + last() + " and " + loss;
   }
 
-  /** Writes the renewed replica. */
+  /// Writes the renewed replica.
   void install(SharedLogEditor editor, RandomGenerator random) throws IOException {
     Founding joining = Founding.JOINING;
     long term = 0;

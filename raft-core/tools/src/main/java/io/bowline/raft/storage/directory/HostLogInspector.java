@@ -11,20 +11,16 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/**
- * Read-only access to the shared log of a stopped host, for tools. Thread-safe; calls block on disk
- * I/O.
- */
+/// Read-only access to the shared log of a stopped host, for tools. Thread-safe; calls block on
+/// disk I/O.
 public final class HostLogInspector {
   private final Disk disk = FileDisk.forReading();
   private final Path directory;
 
-  /**
-   * Checks that the path is a host directory, without reading its log.
-   *
-   * @param directory the path given to {@code RaftHost.directory}
-   * @throws StorageException if it is not a host directory, is unreadable or is in use
-   */
+  /// Checks that the path is a host directory, without reading its log.
+  ///
+  /// @param directory the path given to `RaftHost.directory`
+  /// @throws StorageException if it is not a host directory, is unreadable or is in use
   public HostLogInspector(Path directory) throws StorageException {
     this.directory = directory;
     DirectoryLock.requireNotHeld(directory);
@@ -41,7 +37,7 @@ public final class HostLogInspector {
     }
   }
 
-  /** Returns whether the path is a host directory, running or not; false if it is unreadable. */
+  /// Returns whether the path is a host directory, running or not; false if it is unreadable.
   public static boolean isHostDirectory(Path directory) {
     try {
       return SharedLogInspection.isHostDirectory(FileDisk.forReading(), directory);
@@ -56,11 +52,9 @@ public final class HostLogInspector {
         + "': list its groups with bowline log groups";
   }
 
-  /**
-   * Verifies the entire log like {@link #read()}, and returns one group's entries.
-   *
-   * @throws IllegalArgumentException if the directory does not store the group
-   */
+  /// Verifies the entire log like [#read()], and returns one group's entries.
+  ///
+  /// @throws IllegalArgumentException if the directory does not store the group
   public LogInspector.Log read(GroupId group) throws StorageException {
     try {
       SharedLogInspection log = SharedLogInspection.open(disk, directory);
@@ -79,13 +73,11 @@ public final class HostLogInspector {
     }
   }
 
-  /**
-   * Reads the entire log and verifies every checksum, as a starting host does.
-   *
-   * @return the stored groups, sorted by ID
-   * @throws StorageException if a host could not start on this log; the message describes the
-   *     corruption and the remedy
-   */
+  /// Reads the entire log and verifies every checksum, as a starting host does.
+  ///
+  /// @return the stored groups, sorted by ID
+  /// @throws StorageException if a host could not start on this log; the message describes the
+  ///   corruption and the remedy
   public List<StoredGroup> read() throws StorageException {
     try {
       return SharedLogInspection.of(disk, directory);

@@ -19,35 +19,30 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Performs a {@link Renewal} for the groups in a stopped host's directory.
- *
- * <p>Each group is changed atomically, and a refused group does not stop the others. After a crash
- * or an error, repeat the call. It needs free space for a copy of the selected groups' entries and
- * of one group's snapshots. Calls block on disk I/O.
- */
+/// Performs a [Renewal] for the groups in a stopped host's directory.
+///
+/// Each group is changed atomically, and a refused group does not stop the others. After a crash or
+/// an error, repeat the call. It needs free space for a copy of the selected groups' entries and of
+/// one group's snapshots. Calls block on disk I/O.
 public final class HostRenewal {
   private HostRenewal() {}
 
-  /**
-   * The result for one group.
-   *
-   * @param refusal why the group was left unchanged, or null if it was not refused
-   * @param text the explanation of the refusal, or a line that describes the new replica
-   */
+  /// The result for one group.
+  ///
+  /// @param refusal why the group was left unchanged, or null if it was not refused
+  /// @param text the explanation of the refusal, or a line that describes the new replica
   public record GroupResult(GroupId group, @Nullable Reason refusal, String text) {}
 
-  /**
-   * Gives each selected replica a new incarnation and keeps its log, so that a leader can add it
-   * again. Unless the groups are named, a working replica that its group's quorum needs is refused.
-   *
-   * @param groups the groups to renew; empty for all groups
-   * @param random generates the incarnations, which must be unique
-   * @param progress receives each group's result as soon as it is known
-   * @throws DirectoryRefusedException if the directory is in use, is not a host directory, or lacks
-   *     a named group
-   * @throws IOException if I/O fails or the shared log is corrupt
-   */
+  /// Gives each selected replica a new incarnation and keeps its log, so that a leader can add it
+  /// again. Unless the groups are named, a working replica that its group's quorum needs is
+  /// refused.
+  ///
+  /// @param groups the groups to renew; empty for all groups
+  /// @param random generates the incarnations, which must be unique
+  /// @param progress receives each group's result as soon as it is known
+  /// @throws DirectoryRefusedException if the directory is in use, is not a host directory, or
+  ///   lacks a named group
+  /// @throws IOException if I/O fails or the shared log is corrupt
   public static List<GroupResult> renew(
       Disk disk,
       Path directory,
@@ -103,7 +98,7 @@ public final class HostRenewal {
         + "\n";
   }
 
-  /** Such a replica could never be added again, because its group could elect no leader. */
+  /// Such a replica could never be added again, because its group could elect no leader.
   private static void requireNotNeededForQuorum(Identity old, RecoverableState state)
       throws DirectoryRefusedException {
     List<Member> voters =

@@ -26,13 +26,11 @@ import java.util.random.RandomGenerator;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads the intact data of a corrupt host directory, and copies it into the new directory of a
- * plan. A corrupt block may have held any group's vote or acknowledged entries, so no replica keeps
- * its incarnation. Each waits to be added again, as after a {@link Renewal}.
- *
- * <p>Not thread-safe; calls block on disk I/O.
- */
+/// Reads the intact data of a corrupt host directory, and copies it into the new directory of a
+/// plan. A corrupt block may have held any group's vote or acknowledged entries, so no replica
+/// keeps its incarnation. Each waits to be added again, as after a [Renewal].
+///
+/// Not thread-safe; calls block on disk I/O.
 final class HostSalvage {
   private static final int MAX_GAP_LINES = 20;
 
@@ -41,15 +39,13 @@ final class HostSalvage {
   private final DestroyJournal destroys;
   private final Map<GroupId, GroupSalvage> groups = new TreeMap<>();
 
-  /** What was lost, with one fact on each line. {@link SalvageRecords} reads it. */
+  /// What was lost, with one fact on each line. [SalvageRecords] reads it.
   private final StringBuilder text = new StringBuilder();
 
-  /**
-   * Reads the whole log and each group's newest snapshots.
-   *
-   * @param cluster like {@code node}, needed only if the directory's identity file is corrupt
-   * @throws IllegalArgumentException if the cluster and node are needed, but missing or wrong
-   */
+  /// Reads the whole log and each group's newest snapshots.
+  ///
+  /// @param cluster like `node`, needed only if the directory's identity file is corrupt
+  /// @throws IllegalArgumentException if the cluster and node are needed, but missing or wrong
   HostSalvage(Disk disk, Path source, @Nullable ClusterId cluster, @Nullable NodeId node)
       throws IOException {
     this.disk = disk;
@@ -97,7 +93,7 @@ final class HostSalvage {
     return groups.values();
   }
 
-  /** Durably writes the given groups, and {@code salvaged-CODE.txt}, into an empty directory. */
+  /// Durably writes the given groups, and `salvaged-CODE.txt`, into an empty directory.
   void writeTo(Path target, Set<GroupId> kept, RandomGenerator random) throws IOException {
     try (SharedLogEditor editor =
         SharedLogEditor.open(disk, target, log.cluster(), log.node(), random)) {

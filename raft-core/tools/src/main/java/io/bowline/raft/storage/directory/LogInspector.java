@@ -20,22 +20,18 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/**
- * Read-only access to the term, vote and log of a stopped node, for tools. Not thread-safe; calls
- * block on disk I/O.
- */
+/// Read-only access to the term, vote and log of a stopped node, for tools. Not thread-safe; calls
+/// block on disk I/O.
 public final class LogInspector {
   private final Disk disk = FileDisk.forReading();
   private final Path directory;
   private final Identity identity;
   private final TermVoteFile.Slots slots;
 
-  /**
-   * Reads the identity, term and vote.
-   *
-   * @param directory the data directory of one group
-   * @throws StorageException if the storage is missing, unreadable or in use
-   */
+  /// Reads the identity, term and vote.
+  ///
+  /// @param directory the data directory of one group
+  /// @throws StorageException if the storage is missing, unreadable or in use
   public LogInspector(Path directory) throws StorageException {
     this.directory = directory;
     this.identity = DirectoryInspector.identityOf(directory);
@@ -46,27 +42,25 @@ public final class LogInspector {
     }
   }
 
-  /** Returns the identity of the replica that owns the directory. */
+  /// Returns the identity of the replica that owns the directory.
   public Identity identity() {
     return identity;
   }
 
-  /** Returns the latest term and vote. */
+  /// Returns the latest term and vote.
   public Ballot ballot() {
     return slots.newest().ballot();
   }
 
-  /** Returns the commit index last saved with the term and vote. The actual one may be higher. */
+  /// Returns the commit index last saved with the term and vote. The actual one may be higher.
   public long commitIndex() {
     return slots.newest().hints().commit();
   }
 
-  /**
-   * Reads the entire log and verifies every checksum, as a starting node does.
-   *
-   * @throws StorageException if a node could not start on this log; the message describes the
-   *     corruption and the remedy
-   */
+  /// Reads the entire log and verifies every checksum, as a starting node does.
+  ///
+  /// @throws StorageException if a node could not start on this log; the message describes the
+  ///   corruption and the remedy
   public Log read() throws StorageException {
     LogDirectory files = logFiles();
     try {
@@ -78,11 +72,9 @@ public final class LogInspector {
     }
   }
 
-  /**
-   * Returns the entries before the first corruption, for a log that {@link #read} rejects.
-   *
-   * @throws StorageException if the files cannot be read
-   */
+  /// Returns the entries before the first corruption, for a log that [#read] rejects.
+  ///
+  /// @throws StorageException if the files cannot be read
   public Log readIntactPrefix() throws StorageException {
     LogDirectory files = logFiles();
     try {
@@ -121,12 +113,12 @@ public final class LogInspector {
     return snapshots;
   }
 
-  /** Reads entries from either kind of log. */
+  /// Reads entries from either kind of log.
   interface EntrySource {
     EntryBatch read(long firstIndex, long maxBytes) throws StorageException;
   }
 
-  /** A read-only view of a verified log. */
+  /// A read-only view of a verified log.
   public static final class Log implements Closeable {
     private final RecoveryReport report;
     private final long first;
@@ -142,28 +134,26 @@ public final class LogInspector {
       this.files = files;
     }
 
-    /** Returns the recovery report that the next start would produce. */
+    /// Returns the recovery report that the next start would produce.
     public RecoveryReport report() {
       return report;
     }
 
-    /** Returns the index at which the log starts. A snapshot covers all earlier entries. */
+    /// Returns the index at which the log starts. A snapshot covers all earlier entries.
     public long firstIndex() {
       return first;
     }
 
-    /** Returns the last index, or {@code firstIndex() - 1} if the log is empty. */
+    /// Returns the last index, or `firstIndex() - 1` if the log is empty.
     public long lastIndex() {
       return last;
     }
 
-    /**
-     * Reads entries starting at {@code firstIndex}.
-     *
-     * @param maxBytes approximate size limit; at least one entry is returned
-     * @return the entries; empty past the end of the log
-     * @throws StorageException if the files have changed since they were verified
-     */
+    /// Reads entries starting at `firstIndex`.
+    ///
+    /// @param maxBytes approximate size limit; at least one entry is returned
+    /// @return the entries; empty past the end of the log
+    /// @throws StorageException if the files have changed since they were verified
     public EntryBatch read(long firstIndex, long maxBytes) throws StorageException {
       return entries.read(firstIndex, maxBytes);
     }

@@ -35,19 +35,17 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.random.RandomGenerator;
 
-/**
- * Converts a group from directory format version 1 (commit 0dfb439) to the current format.
- *
- * <p>Run it once per group, with all members stopped. The result is the directory of a new group
- * with one member: resume that member, then let the others join with empty directories. Commands
- * keep their index and replicated time. Client sessions end. The old directories are only read.
- *
- * <p>The log is chosen as in an election: among a majority of the voters, the log with the highest
- * last term, and then the highest last index, contains every committed entry (Raft paper, section
- * 5.4.1). Its uncommitted entries commit too, as they would under a new leader.
- *
- * <p>Not thread-safe.
- */
+/// Converts a group from directory format version 1 (commit 0dfb439) to the current format.
+///
+/// Run it once per group, with all members stopped. The result is the directory of a new group with
+/// one member: resume that member, then let the others join with empty directories. Commands keep
+/// their index and replicated time. Client sessions end. The old directories are only read.
+///
+/// The log is chosen as in an election: among a majority of the voters, the log with the highest
+/// last term, and then the highest last index, contains every committed entry (Raft paper, section
+/// 5.4.1). Its uncommitted entries commit too, as they would under a new leader.
+///
+/// Not thread-safe.
 public final class Migration {
   private static final int WRITE_BATCH_BYTES = 1 << 20;
 
@@ -64,16 +62,14 @@ public final class Migration {
             .orElseThrow();
   }
 
-  /**
-   * Verifies the old directories and chooses the log. Blocks while it reads all their logs.
-   *
-   * @param oldDirectories the directories of a majority of the voters, or copies made after all
-   *     members stopped; the new directory gets the node ID and address of the first
-   * @param progress receives each directory before it is read, on the calling thread
-   * @throws IllegalArgumentException if the list is empty
-   * @throws StorageException if a directory is in use, corrupt or not of version 1, or if the
-   *     directories are not a majority of one group
-   */
+  /// Verifies the old directories and chooses the log. Blocks while it reads all their logs.
+  ///
+  /// @param oldDirectories the directories of a majority of the voters, or copies made after all
+  ///   members stopped; the new directory gets the node ID and address of the first
+  /// @param progress receives each directory before it is read, on the calling thread
+  /// @throws IllegalArgumentException if the list is empty
+  /// @throws StorageException if a directory is in use, corrupt or not of version 1, or if the
+  ///   directories are not a majority of one group
   public static Migration plan(List<Path> oldDirectories, Consumer<Path> progress)
       throws StorageException {
     if (oldDirectories.isEmpty()) {
@@ -94,30 +90,26 @@ public final class Migration {
     }
   }
 
-  /**
-   * Returns the old directory with the most up-to-date log, which is the log that gets migrated.
-   */
+  /// Returns the old directory with the most up-to-date log, which is the log that gets migrated.
   public Path source() {
     return source.path();
   }
 
-  /** Returns the last entry of the log that gets migrated. */
+  /// Returns the last entry of the log that gets migrated.
   public EntryId lastEntry() {
     return source.log().last();
   }
 
-  /**
-   * Writes the new directory and blocks until it is durable. After a failure or a crash, no node
-   * starts on a partial result, and the call can be repeated.
-   *
-   * @param disk holds the new directory
-   * @param target an empty or missing directory outside the old ones
-   * @param random draws the incarnation, which must be unique
-   * @param progress receives the last index written so far, on the calling thread
-   * @return the identity of the new directory
-   * @throws DirectoryRefusedException if the target is not empty or lies in an old directory
-   * @throws StorageException if reading or writing fails
-   */
+  /// Writes the new directory and blocks until it is durable. After a failure or a crash, no node
+  /// starts on a partial result, and the call can be repeated.
+  ///
+  /// @param disk holds the new directory
+  /// @param target an empty or missing directory outside the old ones
+  /// @param random draws the incarnation, which must be unique
+  /// @param progress receives the last index written so far, on the calling thread
+  /// @return the identity of the new directory
+  /// @throws DirectoryRefusedException if the target is not empty or lies in an old directory
+  /// @throws StorageException if reading or writing fails
   public Identity writeTo(Disk disk, Path target, RandomGenerator random, LongConsumer progress)
       throws DirectoryRefusedException, StorageException {
     Identity identity = newIdentity(random);
@@ -227,7 +219,7 @@ public final class Migration {
     }
   }
 
-  /** Converts entries and appends them to the new log in batches. */
+  /// Converts entries and appends them to the new log in batches.
   private final class LogCopier implements LegacyLog.EntryVisitor {
     private final LegacyEntryConverter converter =
         new LegacyEntryConverter(source.identity().list().settings());

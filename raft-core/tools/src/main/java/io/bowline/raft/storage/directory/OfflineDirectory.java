@@ -29,15 +29,13 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The data directory of a stopped node, locked for an operator's command such as a forced recovery.
- * It opens even if the replica is barred from running or has lost its term and vote.
- *
- * <p>Such commands change the replica's ID (incarnation), which is stored in the identity, ballot
- * and peers files. These cannot be replaced together atomically. The new identity file therefore
- * carries a fence that prevents startup until everything else is durable, so a node never starts on
- * a mix of old and new files.
- */
+/// The data directory of a stopped node, locked for an operator's command such as a forced
+/// recovery. It opens even if the replica is barred from running or has lost its term and vote.
+///
+/// Such commands change the replica's ID (incarnation), which is stored in the identity, ballot and
+/// peers files. These cannot be replaced together atomically. The new identity file therefore
+/// carries a fence that prevents startup until everything else is durable, so a node never starts
+/// on a mix of old and new files.
 final class OfflineDirectory implements Closeable {
   final Disk disk;
   final Path path;
@@ -51,7 +49,7 @@ final class OfflineDirectory implements Closeable {
     this.identity = IdentityFile.read(disk, path.resolve(IdentityFile.NAME));
   }
 
-  /** Takes the lock for {@code holder}, and reads the identity. */
+  /// Takes the lock for `holder`, and reads the identity.
   static OfflineDirectory open(Disk disk, Path path, String holder) throws IOException {
     UnfinishedRebuild.requireComplete(disk, path);
     if (!disk.exists(path.resolve(IdentityFile.NAME))) {
@@ -88,7 +86,7 @@ final class OfflineDirectory implements Closeable {
     }
   }
 
-  /** Explains why a directory's lock could not be taken. */
+  /// Explains why a directory's lock could not be taken.
   private static IOException lockFailure(Path path, IOException cause) {
     StorageException failure = StorageException.of(path + " cannot be locked", cause);
     if (StorageException.isRetryable(cause)) {
@@ -103,10 +101,8 @@ final class OfflineDirectory implements Closeable {
         Reason.RUNNING, namesHolder ? message : message + ". " + ReadErrors.COPY_THE_DISK);
   }
 
-  /**
-   * Returns the latest stored term and vote, or {@code null} if corruption may have destroyed them
-   * (durability.md rule D-d).
-   */
+  /// Returns the latest stored term and vote, or `null` if corruption may have destroyed them
+  /// (durability.md rule D-d).
   @Nullable TermVoteSlot readTermVote() throws IOException {
     try {
       return TermVoteFile.readSlots(disk, path, identity).newest();
@@ -127,17 +123,15 @@ final class OfflineDirectory implements Closeable {
         disk, path.resolve(GroupStorageProvider.LOG), StorageOptions.defaults(), Runnable::run);
   }
 
-  /** Opens the log's intact prefix for reading. */
+  /// Opens the log's intact prefix for reading.
   ReadOnlyLog readLog(RecoverableState state) throws IOException {
     LogDirectory files = log();
     files.findIntactPrefix(identity, 0, state.base());
     return files.view();
   }
 
-  /**
-   * Writes the new identity, the term and vote, and an empty peers file. The identity stays fenced,
-   * so that no node can start, until {@link #end}.
-   */
+  /// Writes the new identity, the term and vote, and an empty peers file. The identity stays
+  /// fenced, so that no node can start, until [#end].
   void begin(Identity next, String command, Ballot ballot, long commit) throws IOException {
     syncData();
     replaceIdentity(
@@ -148,10 +142,9 @@ final class OfflineDirectory implements Closeable {
     disk.syncDirectory(path);
   }
 
-  /**
-   * Makes the log and the snapshots durable. A killed node may have left writes and renames only in
-   * the page cache, and the new identity and commit index count on them (durability.md rule D-h).
-   */
+  /// Makes the log and the snapshots durable. A killed node may have left writes and renames only
+  /// in the page cache, and the new identity and commit index count on them (durability.md rule
+  /// D-h).
   private void syncData() throws IOException {
     Path log = path.resolve(GroupStorageProvider.LOG);
     for (String name : disk.list(log)) {
@@ -168,15 +161,13 @@ final class OfflineDirectory implements Closeable {
     }
   }
 
-  /**
-   * Lets nodes start on the directory again by removing the fence that {@link #begin} set. All
-   * other changes must already be durable.
-   */
+  /// Lets nodes start on the directory again by removing the fence that [#begin] set. All other
+  /// changes must already be durable.
   void end(Identity next) throws IOException {
     replaceIdentity(disk, path, next.unfenced());
   }
 
-  /** Atomically and durably replaces or creates the identity file. */
+  /// Atomically and durably replaces or creates the identity file.
   static void replaceIdentity(Disk disk, Path path, Identity next) throws IOException {
     Path temp = path.resolve(IdentityFile.TEMP_NAME);
     WholeFile.write(disk, temp, IdentityFile.encode(next));
@@ -188,7 +179,7 @@ final class OfflineDirectory implements Closeable {
     lock.close();
   }
 
-  /** Locks a host directory, and refuses any other. */
+  /// Locks a host directory, and refuses any other.
   static Closeable lockHost(Disk disk, Path directory) throws IOException {
     UnfinishedRebuild.requireComplete(disk, directory);
     if (!SharedLogInspection.isHostDirectory(disk, directory)) {
@@ -198,7 +189,7 @@ final class OfflineDirectory implements Closeable {
     return lock(disk, directory, "an offline command");
   }
 
-  /** Locks a directory of either layout, without reading it. */
+  /// Locks a directory of either layout, without reading it.
   static Closeable lock(Disk disk, Path path, String holder) throws IOException {
     try {
       return DirectoryLock.acquire(disk, path, holder);

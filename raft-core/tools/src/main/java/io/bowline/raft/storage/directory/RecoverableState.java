@@ -26,17 +26,14 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The fully verified data in a stopped directory from which a group can continue.
- *
- * @param ballot the term and vote, or {@code null} if they cannot be trusted (durability.md rule
- *     D-d)
- * @param commitHint the commit index stored with the term and vote, or 0
- * @param snapshot the newest intact snapshot, which may be a metadata snapshot, or {@code null}
- * @param fullSnapshot the last entry of the newest intact full snapshot, or {@code null}
- * @param marks the replica's marks, only for reading
- * @param corruptSnapshots corrupt snapshots that are newer than {@code snapshot}, newest first
- */
+/// The fully verified data in a stopped directory from which a group can continue.
+///
+/// @param ballot the term and vote, or `null` if they cannot be trusted (durability.md rule D-d)
+/// @param commitHint the commit index stored with the term and vote, or 0
+/// @param snapshot the newest intact snapshot, which may be a metadata snapshot, or `null`
+/// @param fullSnapshot the last entry of the newest intact full snapshot, or `null`
+/// @param marks the replica's marks, only for reading
+/// @param corruptSnapshots corrupt snapshots that are newer than `snapshot`, newest first
 record RecoverableState(
     @Nullable Ballot ballot,
     long commitHint,
@@ -46,7 +43,7 @@ record RecoverableState(
     List<EntryId> corruptSnapshots,
     RecoverableLog log) {
 
-  /** Reads the directory without changing it. */
+  /// Reads the directory without changing it.
   static RecoverableState of(OfflineDirectory directory) throws IOException {
     SnapshotFiles snapshots = directory.snapshots();
     List<EntryId> corruptSnapshots = findCorrupt(snapshots);
@@ -67,7 +64,7 @@ record RecoverableState(
         log);
   }
 
-  /** Reads one group of a verified host directory without changing it. */
+  /// Reads one group of a verified host directory without changing it.
   static RecoverableState of(Disk disk, SharedLogInspection host, StoredGroup group)
       throws IOException {
     SnapshotFiles snapshots =
@@ -90,7 +87,7 @@ record RecoverableState(
         group.ballot(), 0, snapshot, findFull(snapshots), snapshots.marks(), corruptSnapshots, log);
   }
 
-  /** Reads one replica of a corrupt host directory. */
+  /// Reads one replica of a corrupt host directory.
   static RecoverableState of(Disk disk, SalvagedReplica replica) throws IOException {
     SnapshotFiles snapshots = new SnapshotFiles(disk, replica.snapshotDirectory(), 0);
     List<EntryId> corrupt = findCorrupt(snapshots);
@@ -116,7 +113,7 @@ record RecoverableState(
         null, 0, snapshot, findFull(snapshots), snapshots.marks(), List.of(), log);
   }
 
-  /** Marks and returns the corrupt snapshots that are newer than the newest intact one. */
+  /// Marks and returns the corrupt snapshots that are newer than the newest intact one.
   private static List<EntryId> findCorrupt(SnapshotFiles snapshots) throws IOException {
     snapshots.close(); // A closed store can be read, but deletes no old file.
     List<EntryId> corruptSnapshots = new ArrayList<>();
@@ -152,57 +149,53 @@ record RecoverableState(
     }
   }
 
-  /** Returns the last entry that the snapshot covers. */
+  /// Returns the last entry that the snapshot covers.
   EntryId base() {
     return snapshot == null ? EntryId.ZERO : snapshot.last();
   }
 
-  /** Returns the replicated time of {@link #base}. */
+  /// Returns the replicated time of [#base].
   long baseTime() {
     return snapshot == null ? 0 : snapshot.replicatedTime();
   }
 
-  /**
-   * Returns whether the log reaches the snapshot's last entry. That entry is committed, so log
-   * matching proves every earlier one, whatever later damage hides (Raft paper, section 5.3). Any
-   * other log may hold overwritten entries, and is discarded (durability.md rule D-i).
-   */
+  /// Returns whether the log reaches the snapshot's last entry. That entry is committed, so log
+  /// matching proves every earlier one, whatever later damage hides (Raft paper, section 5.3). Any
+  /// other log may hold overwritten entries, and is discarded (durability.md rule D-i).
   boolean leadsToSnapshot() {
     EntryId base = base();
     return log.shape().before().index() <= base.index() && termAt(base.index()) == base.term();
   }
 
-  /** Returns the entry just before the first one that a recovered replica keeps in its log. */
+  /// Returns the entry just before the first one that a recovered replica keeps in its log.
   EntryId beforeKeptLog() {
     return leadsToSnapshot() ? log.shape().before() : base();
   }
 
-  /** Returns the index after which a recovered replica can replay its log. */
+  /// Returns the index after which a recovered replica can replay its log.
   long replayStart() {
     return beforeKeptLog().index();
   }
 
-  /** Returns the snapshots to copy: the newest, and a full one that the kept log continues. */
+  /// Returns the snapshots to copy: the newest, and a full one that the kept log continues.
   List<EntryId> keptSnapshots() {
     return snapshot == null
         ? List.of()
         : Stream.of(base(), usableFullSnapshot()).filter(Objects::nonNull).distinct().toList();
   }
 
-  /** Returns the full snapshot from which the log can be replayed, or {@code null}. */
+  /// Returns the full snapshot from which the log can be replayed, or `null`.
   @Nullable EntryId usableFullSnapshot() {
     return fullSnapshot != null && fullSnapshot.index() >= replayStart() ? fullSnapshot : null;
   }
 
-  /** Returns whether the compacted entries exist only in the state machine's database. */
+  /// Returns whether the compacted entries exist only in the state machine's database.
   boolean needsDatabase() {
     return snapshot != null && replayStart() > 0 && usableFullSnapshot() == null;
   }
 
-  /**
-   * Returns the last entry that can be recovered without a gap. If the log ends before the snapshot
-   * or conflicts with it, this is the snapshot's last entry (durability.md rule D-i).
-   */
+  /// Returns the last entry that can be recovered without a gap. If the log ends before the
+  /// snapshot or conflicts with it, this is the snapshot's last entry (durability.md rule D-i).
   EntryId last() {
     EntryId base = base();
     boolean extendsSnapshot =
@@ -210,7 +203,7 @@ record RecoverableState(
     return extendsSnapshot ? new EntryId(log.intactUpTo(), termAt(log.intactUpTo())) : base;
   }
 
-  /** Returns the term of the entry at {@code index}, or 0 if the log has no such entry. */
+  /// Returns the term of the entry at `index`, or 0 if the log has no such entry.
   long termAt(long index) {
     LogShape shape = log.shape();
     for (TermRun run : shape.runs()) {
@@ -221,7 +214,7 @@ record RecoverableState(
     return index == shape.before().index() ? shape.before().term() : 0;
   }
 
-  /** Describes the data lost after {@link #last}; returns {@code null} if none was lost. */
+  /// Describes the data lost after [#last]; returns `null` if none was lost.
   @Nullable String damage() {
     if (log.damage() != null || corruptSnapshotIndex() <= last().index()) {
       return log.damage();
@@ -235,35 +228,35 @@ record RecoverableState(
     return corruptSnapshots.isEmpty() ? 0 : corruptSnapshots.getFirst().index();
   }
 
-  /** The highest index that the directory is known to have held. */
+  /// The highest index that the directory is known to have held.
   long lastSeen() {
     return Math.max(Math.max(log.lastSeen(), corruptSnapshotIndex()), commitHint());
   }
 
-  /** Like {@link #lastSeen}, but without the entries that the log has overwritten. */
+  /// Like [#lastSeen], but without the entries that the log has overwritten.
   long seenEnd() {
     return Math.max(Math.max(log.end(), corruptSnapshotIndex()), commitHint());
   }
 
-  /** Returns the highest recoverable index that is known to be committed. */
+  /// Returns the highest recoverable index that is known to be committed.
   long commit() {
     long known = Math.max(Math.max(commitHint(), log.commit()), corruptSnapshotIndex());
     return Math.max(base().index(), Math.min(known, last().index()));
   }
 
-  /** Returns the highest term of any entry or snapshot in the directory. */
+  /// Returns the highest term of any entry or snapshot in the directory.
   long highestTerm() {
     return Math.max(
         log.highestTerm(), corruptSnapshots.isEmpty() ? 0 : corruptSnapshots.getFirst().term());
   }
 
-  /** Returns the membership at {@link #last}, or the initial list of a replica without a log. */
+  /// Returns the membership at [#last], or the initial list of a replica without a log.
   Membership latestMembership(Identity owner) {
     Membership record = owner.founding().record();
     return membershipAt(last().index(), record == null ? owner.list() : record);
   }
 
-  /** Returns the membership in effect at {@code index}. */
+  /// Returns the membership in effect at `index`.
   Membership membershipAt(long index, Membership founding) {
     return ExpectedLogBounds.membershipAt(index, founding, snapshot, log.shape());
   }

@@ -30,19 +30,17 @@ import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Turns one stopped replica into the only member of a new group (identity.md rule 19). The replica
- * and the group both get new IDs (incarnation and bootstrap ID), so that they cannot be confused
- * with the old ones. A membership with only this node is appended to the kept entries.
- *
- * <p>It writes only into the new directory of a plan, which is built again after a crash.
- */
+/// Turns one stopped replica into the only member of a new group (identity.md rule 19). The replica
+/// and the group both get new IDs (incarnation and bootstrap ID), so that they cannot be confused
+/// with the old ones. A membership with only this node is appended to the kept entries.
+///
+/// It writes only into the new directory of a plan, which is built again after a crash.
 final class Recovery {
   private final StoppedReplica replica;
   private final RecoverableState state;
   private final String address;
 
-  /** The appended membership entry. */
+  /// The appended membership entry.
   private final EntryId entry;
 
   Recovery(StoppedReplica replica, Replace decision) {
@@ -52,14 +50,14 @@ final class Recovery {
     this.entry = new EntryId(decision.kept().index() + 1, decision.term());
   }
 
-  /** Adds the new replica to a host directory. */
+  /// Adds the new replica to a host directory.
   void writeTo(SharedLogEditor editor, RandomGenerator random) throws IOException {
     Identity next = identity(editor.newIncarnation(), random);
     EntryBatch own = soleMemberEntry(next, state.log().shape().lastTime());
     replica.installIn(editor, next, ballot(next), entry.index() - 1, own);
   }
 
-  /** Changes a copy of the replica's own directory. */
+  /// Changes a copy of the replica's own directory.
   void writeTo(OfflineDirectory copy, RandomGenerator random) throws IOException {
     // The plan has chosen a whole database or none, so the old restore marker says nothing.
     if (state.marks().isRestoring()) {
@@ -100,10 +98,8 @@ final class Recovery {
     }
   }
 
-  /**
-   * The new group gets the old group's initial settings, not its latest ones, because replicas that
-   * replay the kept log must start from the settings that applied at index 0.
-   */
+  /// The new group gets the old group's initial settings, not its latest ones, because replicas
+  /// that replay the kept log must start from the settings that applied at index 0.
   private Identity identity(Incarnation drawn, RandomGenerator random) {
     Identity old = replica.identity();
     Membership record = requireNonNull(old.founding().record());
@@ -117,7 +113,7 @@ final class Recovery {
     return old.reborn(drawn, Founding.complete(alone), past, random.nextLong());
   }
 
-  /** The new replica has voted for itself. */
+  /// The new replica has voted for itself.
   private Ballot ballot(Identity next) {
     return new Ballot(entry.term(), new Peer(next.node(), next.incarnation()));
   }

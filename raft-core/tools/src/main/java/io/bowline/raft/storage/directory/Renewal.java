@@ -15,35 +15,29 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.random.RandomGenerator;
 
-/**
- * Turns a stopped node's directory into a new replica, with a new random ID (incarnation), while
- * keeping its log (identity.md rule 16). Use it for a replica that was removed or excluded from its
- * group, is barred from running, or lost its term and vote. The new replica has no vote and counts
- * toward no quorum until a leader adds it. If it has a log, it can join only the group that wrote
- * that log.
- */
+/// Turns a stopped node's directory into a new replica, with a new random ID (incarnation), while
+/// keeping its log (identity.md rule 16). Use it for a replica that was removed or excluded from
+/// its group, is barred from running, or lost its term and vote. The new replica has no vote and
+/// counts toward no quorum until a leader adds it. If it has a log, it can join only the group that
+/// wrote that log.
 public final class Renewal {
   private Renewal() {}
 
-  /**
-   * The result of turning a directory into a new replica.
-   *
-   * @param was the replica's previous ID
-   * @param identity the new identity, which waits to be added to a group
-   * @param last the last retained entry, or {@link EntryId#ZERO} if there is none
-   */
+  /// The result of turning a directory into a new replica.
+  ///
+  /// @param was the replica's previous ID
+  /// @param identity the new identity, which waits to be added to a group
+  /// @param last the last retained entry, or [EntryId#ZERO] if there is none
   public record Renewed(Incarnation was, Identity identity, EntryId last) {}
 
-  /**
-   * Gives the directory a new replica ID (incarnation) and keeps its log. Blocks while it reads the
-   * entire log. After a crash or error, the directory is unchanged, renewed, or unusable until this
-   * is called again.
-   *
-   * @param random generates the incarnation, which must be unique
-   * @throws DirectoryRefusedException if the storage is missing, in use or corrupt, is its group's
-   *     only voter, or has an unfinished recovery
-   * @throws StorageException if I/O fails or a file belongs to another directory
-   */
+  /// Gives the directory a new replica ID (incarnation) and keeps its log. Blocks while it reads
+  /// the entire log. After a crash or error, the directory is unchanged, renewed, or unusable until
+  /// this is called again.
+  ///
+  /// @param random generates the incarnation, which must be unique
+  /// @throws DirectoryRefusedException if the storage is missing, in use or corrupt, is its group's
+  ///   only voter, or has an unfinished recovery
+  /// @throws StorageException if I/O fails or a file belongs to another directory
   public static Renewed renew(Disk disk, Path directory, RandomGenerator random)
       throws DirectoryRefusedException, StorageException {
     try (OfflineDirectory stopped = OfflineDirectory.open(disk, directory, "renew");
@@ -76,7 +70,7 @@ public final class Renewal {
     return new Renewed(old.incarnation(), next, recoverable.last());
   }
 
-  /** Returns the renewed identity, or refuses. {@code name} names the replica in a refusal. */
+  /// Returns the renewed identity, or refuses. `name` names the replica in a refusal.
   static Identity identity(
       String name,
       Identity old,

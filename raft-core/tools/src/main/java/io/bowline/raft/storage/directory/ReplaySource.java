@@ -21,17 +21,15 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A backup and the committed entries that a restore replays after it.
- *
- * @param bootstrapId identifies the group that wrote the entries
- * @param lastIndex the last entry to replay
- * @param highestTerm the highest term that the source has seen, even after {@code lastIndex}
- * @param dropped describes the entries that a member's log held after {@code lastIndex}; null if
- *     there were none, or if the source is an archive
- * @param space null unless the source is an archive
- * @param files releases the source's files and lock
- */
+/// A backup and the committed entries that a restore replays after it.
+///
+/// @param bootstrapId identifies the group that wrote the entries
+/// @param lastIndex the last entry to replay
+/// @param highestTerm the highest term that the source has seen, even after `lastIndex`
+/// @param dropped describes the entries that a member's log held after `lastIndex`; null if there
+///   were none, or if the source is an archive
+/// @param space null unless the source is an archive
+/// @param files releases the source's files and lock
 record ReplaySource(
     Disk disk,
     Path backup,
@@ -44,7 +42,7 @@ record ReplaySource(
     Closeable files) {
   static final int READ_BYTES = 1 << 20;
 
-  /** See {@link Restoration#fromArchive}. */
+  /// See [Restoration#fromArchive].
   static ReplaySource ofArchive(Disk disk, Path directory, Path backup, long lastIndex)
       throws IOException {
     for (Path path : Archive.folderPaths(disk, directory)) {
@@ -66,7 +64,7 @@ record ReplaySource(
     throw new StorageException(backup + " is not a backup in " + directory);
   }
 
-  /** Reads in order, and starts over if the restore is repeated. */
+  /// Reads in order, and starts over if the restore is repeated.
   static EntrySource entriesOf(Archive folder, long firstIndex, long lastIndex) {
     Archive.Cursor[] cursor = {folder.read(firstIndex, lastIndex)};
     return next -> {
@@ -82,7 +80,7 @@ record ReplaySource(
     };
   }
 
-  /** Locks and verifies a stopped member's directory. See {@link Restoration#fromLog}. */
+  /// Locks and verifies a stopped member's directory. See [Restoration#fromLog].
   static ReplaySource ofLog(
       Disk disk, Path backup, Path directory, @Nullable EntryId before, long applied)
       throws IOException {
@@ -105,7 +103,7 @@ record ReplaySource(
     }
   }
 
-  /** A replica's log in either layout. It opens no file before the first read. */
+  /// A replica's log in either layout. It opens no file before the first read.
   private record StoppedLog(RecoverableState state, EntrySource entries, Closeable files) {}
 
   private static StoppedLog readOwn(OfflineDirectory directory, FoundingId id) throws IOException {
@@ -139,7 +137,7 @@ record ReplaySource(
     throw otherGroup(directory, id);
   }
 
-  /** A recovery reuses indexes and terms, so only the bootstrap ID tells two histories apart. */
+  /// A recovery reuses indexes and terms, so only the bootstrap ID tells two histories apart.
   private static StorageException otherGroup(Path source, FoundingId backup) {
     return new StorageException(
         source
@@ -207,12 +205,12 @@ record ReplaySource(
     return before.index() - 1;
   }
 
-  /** Damage casts no doubt on the entries that lead to the snapshot, which are committed. */
+  /// Damage casts no doubt on the entries that lead to the snapshot, which are committed.
   private static long intactUpTo(RecoverableState state) {
     return state.leadsToSnapshot() ? state.last().index() : state.log().intactUpTo();
   }
 
-  /** Returns null if the log is known to end at {@code index}. */
+  /// Returns null if the log is known to end at `index`.
   private static @Nullable String describeEntriesAfter(long index, RecoverableState state) {
     long lastSeen = Math.max(state.lastSeen(), intactUpTo(state));
     boolean isDamaged = state.damage() != null;
@@ -227,7 +225,7 @@ record ReplaySource(
         + (isDamaged ? " and any later ones" : "");
   }
 
-  /** Names the remedy that loses least first, because operators paste the first remedy. */
+  /// Names the remedy that loses least first, because operators paste the first remedy.
   private static String remedyForUnprovenTarget(
       RecoverableState state, @Nullable EntryId before, long committed) {
     long end = intactUpTo(state);

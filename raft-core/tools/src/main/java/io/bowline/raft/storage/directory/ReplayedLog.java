@@ -16,15 +16,13 @@ import java.util.List;
 import java.util.function.DoubleConsumer;
 import java.util.function.UnaryOperator;
 
-/**
- * Produces the log of a restored group, one batch at a time: the old group's entries after the
- * backup, and then one membership entry with the requested settings.
- *
- * <p>Each old membership entry is rewritten to name only the new member, so that the old members
- * never return. It keeps its settings, because they decide how later commands are applied.
- *
- * <p>Must be read once, in order. Not thread-safe.
- */
+/// Produces the log of a restored group, one batch at a time: the old group's entries after the
+/// backup, and then one membership entry with the requested settings.
+///
+/// Each old membership entry is rewritten to name only the new member, so that the old members
+/// never return. It keeps its settings, because they decide how later commands are applied.
+///
+/// Must be read once, in order. Not thread-safe.
 final class ReplayedLog implements EntrySource {
   private final ReplaySource source;
   private final Member self;
@@ -56,13 +54,13 @@ final class ReplayedLog implements EntrySource {
     this.settings = backup.membership().membership().settings();
   }
 
-  /** Returns a membership with these settings in which {@code self} is the only member. */
+  /// Returns a membership with these settings in which `self` is the only member.
   static Membership alone(Member self, GroupSettings settings) {
     return new Membership(
         List.of(self.withLevels(Membership.FEATURE_LEVEL, settings.applicationLevel())), settings);
   }
 
-  /** Returns the last of the old group's entries that has been read. */
+  /// Returns the last of the old group's entries that has been read.
   EntryId last() {
     return last;
   }

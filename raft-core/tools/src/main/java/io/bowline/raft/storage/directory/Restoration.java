@@ -53,28 +53,26 @@ import java.util.function.UnaryOperator;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Restores a backup into the directory of a new single-member group. The group and its replica get
- * new IDs (bootstrap ID and incarnation), so they reject members and clients of the old group
- * (identity.md rules 7, 20). The state, index, term and replicated time are preserved; client
- * sessions are not. {@link #importState} creates such a group from data that Bowline did not write.
- *
- * <p>An instance also restores the entries after a backup, up to a chosen entry. The node applies
- * them when it starts, so the backup's sessions and group settings are kept until then.
- *
- * <pre>{@code
- * try (Restoration plan = Restoration.fromLog(disk, backup, stoppedMember, wrongCommand, 0)) {
- *   plan.writeTo(disk, directory, options, new SecureRandom(), (step, fraction) -> {});
- * }
- * }</pre>
- *
- * <p>The identity file is written first, with a fence that prevents startup and is removed last, so
- * a node never starts on a partial restore. Instances are not thread-safe.
- */
+/// Restores a backup into the directory of a new single-member group. The group and its replica get
+/// new IDs (bootstrap ID and incarnation), so they reject members and clients of the old group
+/// (identity.md rules 7, 20). The state, index, term and replicated time are preserved; client
+/// sessions are not. [#importState] creates such a group from data that Bowline did not write.
+///
+/// An instance also restores the entries after a backup, up to a chosen entry. The node applies
+/// them when it starts, so the backup's sessions and group settings are kept until then.
+///
+/// ```java
+/// try (Restoration plan = Restoration.fromLog(disk, backup, stoppedMember, wrongCommand, 0)) {
+///   plan.writeTo(disk, directory, options, new SecureRandom(), (step, fraction) -> {});
+/// }
+/// ```
+///
+/// The identity file is written first, with a fence that prevents startup and is removed last, so a
+/// node never starts on a partial restore. Instances are not thread-safe.
 public final class Restoration implements Closeable {
   private static final GuardedLogger LOG = GuardedLogger.of(Restoration.class);
 
-  /** Leaves half of the indexes that the formats allow for later entries. */
+  /// Leaves half of the indexes that the formats allow for later entries.
   private static final long MAX_IMPORTED_INDEX = 1L << 61;
 
   private final ReplaySource source;
@@ -84,15 +82,13 @@ public final class Restoration implements Closeable {
     this.source = source;
   }
 
-  /**
-   * Options that describe the new group.
-   *
-   * @param address the {@code host:port} at which the node will listen
-   * @param settings the group settings; a restore takes the feature and application levels from the
-   *     backup instead
-   * @param minTerm the new group leads only in higher terms than this; from 0 to 2^31. A restore
-   *     always skips a million terms, so it needs this only if the same files were restored before
-   */
+  /// Options that describe the new group.
+  ///
+  /// @param address the `host:port` at which the node will listen
+  /// @param settings the group settings; a restore takes the feature and application levels from
+  ///   the backup instead
+  /// @param minTerm the new group leads only in higher terms than this; from 0 to 2^31. A restore
+  ///   always skips a million terms, so it needs this only if the same files were restored before
   public record Wish(
       ClusterId cluster,
       GroupId group,
@@ -100,7 +96,7 @@ public final class Restoration implements Closeable {
       String address,
       GroupSettings settings,
       long minTerm) {
-    /** Validates the options and reports all invalid values in one ConfigException. */
+    /// Validates the options and reports all invalid values in one ConfigException.
     public Wish {
       Problems problems = new Problems("the restore");
       problems.unless(
@@ -112,34 +108,30 @@ public final class Restoration implements Closeable {
       problems.throwIfAny();
     }
 
-    /** Creates options without a {@link #minTerm}. */
+    /// Creates options without a [#minTerm].
     public Wish(
         ClusterId cluster, GroupId group, NodeId node, String address, GroupSettings settings) {
       this(cluster, group, node, address, settings, 0);
     }
 
-    /** Returns a copy with the given {@link #minTerm}. */
+    /// Returns a copy with the given [#minTerm].
     public Wish withMinTerm(long term) {
       return new Wish(cluster, group, node, address, settings, term);
     }
   }
 
-  /**
-   * The result of a restore.
-   *
-   * @param last the last entry that the restored state includes
-   * @param from the bootstrap ID of the group that made the backup
-   */
+  /// The result of a restore.
+  ///
+  /// @param last the last entry that the restored state includes
+  /// @param from the bootstrap ID of the group that made the backup
   public record Result(Identity identity, EntryId last, FoundingId from) {}
 
-  /**
-   * Restores a backup, blocking until it has been read completely. After an error the directory
-   * holds no storage. After a crash no node can start on it; call this again.
-   *
-   * @param random generates the incarnation, which must be unique
-   * @throws DirectoryRefusedException if the directory is not empty; nothing was changed
-   * @throws StorageException if the backup is corrupt or has a newer format, or I/O fails
-   */
+  /// Restores a backup, blocking until it has been read completely. After an error the directory
+  /// holds no storage. After a crash no node can start on it; call this again.
+  ///
+  /// @param random generates the incarnation, which must be unique
+  /// @throws DirectoryRefusedException if the directory is not empty; nothing was changed
+  /// @throws StorageException if the backup is corrupt or has a newer format, or I/O fails
   public static Result restore(
       InputStream backup, Disk disk, Path directory, Wish options, RandomGenerator random)
       throws DirectoryRefusedException, StorageException {
@@ -147,14 +139,12 @@ public final class Restoration implements Closeable {
         "restore", disk, directory, options, random, backupOnly(backup, disk, options, random));
   }
 
-  /**
-   * Like {@link #restore}, but adds the group to a stopped host's directory, which is created if
-   * necessary. Other groups are unaffected. After a crash or an error, call this again.
-   *
-   * @throws DirectoryRefusedException if the directory already stores the group
-   * @throws StorageException if the backup is corrupt or has a newer format, the directory is in
-   *     use or belongs to another node, or I/O fails
-   */
+  /// Like [#restore], but adds the group to a stopped host's directory, which is created if
+  /// necessary. Other groups are unaffected. After a crash or an error, call this again.
+  ///
+  /// @throws DirectoryRefusedException if the directory already stores the group
+  /// @throws StorageException if the backup is corrupt or has a newer format, the directory is in
+  ///   use or belongs to another node, or I/O fails
   public static Result restoreIntoHost(
       InputStream backup, Disk disk, Path directory, Wish options, RandomGenerator random)
       throws DirectoryRefusedException, StorageException {
@@ -162,45 +152,43 @@ public final class Restoration implements Closeable {
         "restore", disk, directory, options, random, backupOnly(backup, disk, options, random));
   }
 
-  /**
-   * Creates a single-member group from an existing state, such as another library's snapshot. Start
-   * its node with {@code resume()} or under autopilot, and then add the other members, which
-   * receive the state as a snapshot. See docs/guide/import.md.
-   *
-   * <pre>{@code
-   * var options =
-   *     new Restoration.Wish(
-   *         cluster, GroupId.of("files"), NodeId.of("n1"), "host1:7101", GroupSettings.defaults());
-   * var state = DirectorySnapshot.of(Path.of("old", "checkpoint"));
-   * Restoration.importState(state, 81_250, new FileDisk(), directory, options, new SecureRandom());
-   * }</pre>
-   *
-   * <p><b>Run it once, on one host, as a separate step.</b> Never call it because a directory is
-   * empty: each host would form its own group, and a lost disk would bring back the old data.
-   *
-   * <p>The state machine must be {@code Snapshottable}. A {@code DurableState} needs a new, empty
-   * database on every member, because its {@code restore} replaces what it finds. A {@code
-   * RocksService} reads only its own snapshots, so send it the rows as commands instead.
-   *
-   * <p>The group has no sessions, and its replicated time starts at 0. The call blocks, and streams
-   * the state to disk without interpreting it. After an error or a crash, no node starts on a
-   * partial import; call this again with a new {@code state}.
-   *
-   * @param state a {@code StateSnapshot} that writes the bytes that {@code restore} reads. It is
-   *     written on the calling thread, and always closed
-   * @param lastIndex the last log index that the state includes, from 1 to 2^61, or 1 if it has
-   *     none. New entries get higher indexes
-   * @param disk the disk that the host uses; by default that is a {@code FileDisk}
-   * @param directory the group's directory, or its subdirectory {@code raft} if the group has a
-   *     {@code StateMachineFactory}. It is created if necessary
-   * @param options the group leads in terms above {@link Wish#minTerm}, and takes all its settings
-   *     and levels from {@link Wish#settings}
-   * @param random generates the incarnation, which must be unique
-   * @return the identity of the new replica
-   * @throws io.bowline.raft.model.ConfigException if {@code lastIndex} is out of range
-   * @throws DirectoryRefusedException if the directory is not empty; nothing was changed
-   * @throws StorageException if {@code state} throws, or I/O fails
-   */
+  /// Creates a single-member group from an existing state, such as another library's snapshot.
+  /// Start its node with `resume()` or under autopilot, and then add the other members, which
+  /// receive the state as a snapshot. See docs/guide/import.md.
+  ///
+  /// ```java
+  /// var options =
+  ///     new Restoration.Wish(
+  ///         cluster, GroupId.of("files"), NodeId.of("n1"), "host1:7101", GroupSettings.defaults());
+  /// var state = DirectorySnapshot.of(Path.of("old", "checkpoint"));
+  /// Restoration.importState(state, 81_250, new FileDisk(), directory, options, new SecureRandom());
+  /// ```
+  ///
+  /// **Run it once, on one host, as a separate step.** Never call it because a directory is empty:
+  /// each host would form its own group, and a lost disk would bring back the old data.
+  ///
+  /// The state machine must be `Snapshottable`. A `DurableState` needs a new, empty database on
+  /// every member, because its `restore` replaces what it finds. A `RocksService` reads only its
+  /// own snapshots, so send it the rows as commands instead.
+  ///
+  /// The group has no sessions, and its replicated time starts at 0. The call blocks, and streams
+  /// the state to disk without interpreting it. After an error or a crash, no node starts on a
+  /// partial import; call this again with a new `state`.
+  ///
+  /// @param state a `StateSnapshot` that writes the bytes that `restore` reads. It is written on
+  ///   the calling thread, and always closed
+  /// @param lastIndex the last log index that the state includes, from 1 to 2^61, or 1 if it has
+  ///   none. New entries get higher indexes
+  /// @param disk the disk that the host uses; by default that is a `FileDisk`
+  /// @param directory the group's directory, or its subdirectory `raft` if the group has a
+  ///   `StateMachineFactory`. It is created if necessary
+  /// @param options the group leads in terms above [Wish#minTerm], and takes all its settings and
+  ///   levels from [Wish#settings]
+  /// @param random generates the incarnation, which must be unique
+  /// @return the identity of the new replica
+  /// @throws io.bowline.raft.model.ConfigException if `lastIndex` is out of range
+  /// @throws DirectoryRefusedException if the directory is not empty; nothing was changed
+  /// @throws StorageException if `state` throws, or I/O fails
   public static Identity importState(
       StateSource state,
       long lastIndex,
@@ -218,14 +206,12 @@ public final class Restoration implements Closeable {
     }
   }
 
-  /**
-   * Like {@link #importState}, but adds the group to a stopped host's directory, which is created
-   * if necessary. Other groups are unaffected.
-   *
-   * @throws DirectoryRefusedException if the directory already stores the group
-   * @throws StorageException if {@code state} throws, the directory is in use or belongs to another
-   *     node, or I/O fails
-   */
+  /// Like [#importState], but adds the group to a stopped host's directory, which is created if
+  /// necessary. Other groups are unaffected.
+  ///
+  /// @throws DirectoryRefusedException if the directory already stores the group
+  /// @throws StorageException if `state` throws, the directory is in use or belongs to another
+  ///   node, or I/O fails
   public static Identity importStateIntoHost(
       StateSource state,
       long lastIndex,
@@ -243,47 +229,41 @@ public final class Restoration implements Closeable {
     }
   }
 
-  /**
-   * Plans the restore of a backup and the entries after it in a stopped member's log. Blocks while
-   * it verifies both, and holds the member's directory lock until {@link #close}.
-   *
-   * @param member the data directory or host directory of a member of the backup's group
-   * @param before the first entry to leave out, or null to restore all. If the log does not show
-   *     that all are committed, null needs {@code applied}
-   * @param applied an index that this member has applied, which proves it committed; or 0. If the
-   *     group is lost and this is its best log, the last intact index keeps every write before any
-   *     damage
-   * @throws IOException if a file is unreadable or in use, the log does not continue the backup, or
-   *     it does not show that the entries before {@code before} are committed
-   */
+  /// Plans the restore of a backup and the entries after it in a stopped member's log. Blocks while
+  /// it verifies both, and holds the member's directory lock until [#close].
+  ///
+  /// @param member the data directory or host directory of a member of the backup's group
+  /// @param before the first entry to leave out, or null to restore all. If the log does not show
+  ///   that all are committed, null needs `applied`
+  /// @param applied an index that this member has applied, which proves it committed; or 0. If the
+  ///   group is lost and this is its best log, the last intact index keeps every write before any
+  ///   damage
+  /// @throws IOException if a file is unreadable or in use, the log does not continue the backup,
+  ///   or it does not show that the entries before `before` are committed
   public static Restoration fromLog(
       Disk disk, Path backup, Path member, @Nullable EntryId before, long applied)
       throws IOException {
     return new Restoration(ReplaySource.ofLog(disk, backup, member, before, applied));
   }
 
-  /**
-   * Plans the restore of an archived backup and the archived entries after it. The archiver may be
-   * running. The files are verified while they are copied.
-   *
-   * @param archive the directory of {@code bowline admin archive}, or one of its folders
-   * @param backup a backup file in that archive
-   * @param lastIndex the last entry to restore; at least the backup's
-   * @throws IOException if the archive is unreadable, or lacks the backup or that entry
-   */
+  /// Plans the restore of an archived backup and the archived entries after it. The archiver may be
+  /// running. The files are verified while they are copied.
+  ///
+  /// @param archive the directory of `bowline admin archive`, or one of its folders
+  /// @param backup a backup file in that archive
+  /// @param lastIndex the last entry to restore; at least the backup's
+  /// @throws IOException if the archive is unreadable, or lacks the backup or that entry
   public static Restoration fromArchive(Disk disk, Path archive, Path backup, long lastIndex)
       throws IOException {
     return new Restoration(ReplaySource.ofArchive(disk, archive, backup, lastIndex));
   }
 
-  /**
-   * Makes the new group keep the settings that the old one had at the last restored entry, instead
-   * of taking {@link Wish#settings}.
-   *
-   * @param change adjusts those settings, except for the levels. The restore fails with a {@code
-   *     ConfigException} if the result is out of range
-   * @return this plan
-   */
+  /// Makes the new group keep the settings that the old one had at the last restored entry, instead
+  /// of taking [Wish#settings].
+  ///
+  /// @param change adjusts those settings, except for the levels. The restore fails with a
+  ///   `ConfigException` if the result is out of range
+  /// @return this plan
   public Restoration keepSettings(UnaryOperator<GroupSettings> change) {
     requireNonNull(change, "change");
     settingsChange =
@@ -297,11 +277,9 @@ public final class Restoration implements Closeable {
     return this;
   }
 
-  /**
-   * Like {@link #restore}, for the planned backup and entries.
-   *
-   * @param progress receives the current step and its completed fraction, on the calling thread
-   */
+  /// Like [#restore], for the planned backup and entries.
+  ///
+  /// @param progress receives the current step and its completed fraction, on the calling thread
   public Result writeTo(
       Disk disk,
       Path directory,
@@ -313,7 +291,7 @@ public final class Restoration implements Closeable {
         "restore", disk, directory, options, random, withEntries(disk, options, random, progress));
   }
 
-  /** Like {@link #restoreIntoHost}, with the arguments of {@link #writeTo}. */
+  /// Like [#restoreIntoHost], with the arguments of [#writeTo].
   public Result writeToHost(
       Disk disk,
       Path directory,
@@ -325,7 +303,7 @@ public final class Restoration implements Closeable {
         "restore", disk, directory, options, random, withEntries(disk, options, random, progress));
   }
 
-  /** Like {@link #writeToHost}, for an open directory that does not store the group. */
+  /// Like [#writeToHost], for an open directory that does not store the group.
   void writeTo(
       SharedLogEditor editor,
       Disk disk,
@@ -336,12 +314,12 @@ public final class Restoration implements Closeable {
     install(editor, options, random, withEntries(disk, options, random, progress));
   }
 
-  /** Returns the term above which the group leads, if it is written with these options. */
+  /// Returns the term above which the group leads, if it is written with these options.
   public long term(Wish options) {
     return MinTerm.safelyAbove(source.highestTerm(), options.minTerm());
   }
 
-  /** Tells the operator which entries the plan keeps, and which ones of a member's log it drops. */
+  /// Tells the operator which entries the plan keeps, and which ones of a member's log it drops.
   @Override
   public String toString() {
     String dropped = source.dropped();
@@ -355,16 +333,14 @@ public final class Restoration implements Closeable {
     source.files().close();
   }
 
-  /** Writes the new replica's snapshot into a directory. */
+  /// Writes the new replica's snapshot into a directory.
   private interface Importer {
     Imported importInto(Path snapshots, Member self) throws IOException;
   }
 
-  /**
-   * A new replica whose snapshot has been written.
-   *
-   * @param log the entries after the snapshot, up to {@code lastIndex}; null if there are none
-   */
+  /// A new replica whose snapshot has been written.
+  ///
+  /// @param log the entries after the snapshot, up to `lastIndex`; null if there are none
   private record Imported(
       SnapshotMeta meta, FoundingId from, long term, long lastIndex, @Nullable ReplayedLog log) {
     EntryBatch read(long first) throws StorageException {
@@ -453,7 +429,7 @@ public final class Restoration implements Closeable {
     return imported.result(editor.view().group(options.group()).identity());
   }
 
-  /** A mistaken path, which the restore refuses, must stay as it is. */
+  /// A mistaken path, which the restore refuses, must stay as it is.
   private static Closeable keepHostOwner(Disk disk, Path directory) throws IOException {
     return SharedLogInspection.isHostDirectory(disk, directory)
             || EmptyDirectoryCheck.findDataOrUnrelatedFiles(disk, directory).isEmpty()
@@ -553,7 +529,7 @@ public final class Restoration implements Closeable {
     };
   }
 
-  /** Only logs a failure, because the caller would take an exception for a failed import. */
+  /// Only logs a failure, because the caller would take an exception for a failed import.
   private static void release(StateSource state) {
     try {
       state.close();
@@ -620,11 +596,9 @@ public final class Restoration implements Closeable {
         new MembershipAt(EntryId.ZERO, record));
   }
 
-  /**
-   * Creates a log that begins after the restored snapshot's last index. If the log began at index 0
-   * and the snapshot file were later lost, the node would mistake the directory for that of a new,
-   * empty group.
-   */
+  /// Creates a log that begins after the restored snapshot's last index. If the log began at index
+  /// 0 and the snapshot file were later lost, the node would mistake the directory for that of a
+  /// new, empty group.
   private static LogRecoveryHints writeLog(
       Disk disk, Path directory, Identity identity, Imported imported, RandomGenerator random)
       throws IOException {

@@ -12,10 +12,8 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Reads the plans that {@link HostSalvage} leaves in a new directory. A salvaged log looks intact,
- * so they are the only evidence of the entries that it has lost.
- */
+/// Reads the plans that [HostSalvage] leaves in a new directory. A salvaged log looks intact, so
+/// they are the only evidence of the entries that it has lost.
 final class SalvageRecords {
   private static final int MAX_BYTES = 64 << 20;
   private static final String GROUP = "([\\w.-]{1,63})";
@@ -26,7 +24,7 @@ final class SalvageRecords {
 
   private SalvageRecords() {}
 
-  /** Returns the last kept index of each group that may have lost entries; 0 if it was omitted. */
+  /// Returns the last kept index of each group that may have lost entries; 0 if it was omitted.
   static Map<GroupId, Long> shortenedLogs(Disk disk, Path directory) throws IOException {
     Map<GroupId, Long> kept = new TreeMap<>();
     for (String name : disk.list(directory)) {

@@ -49,10 +49,8 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The replicas in a stopped directory of either layout, however damaged it is. A corrupt host
- * directory is read as a salvage would read it. Writes nothing.
- */
+/// The replicas in a stopped directory of either layout, however damaged it is. A corrupt host
+/// directory is read as a salvage would read it. Writes nothing.
 final class StoppedLogs implements LogStore.Logs {
   private final Disk disk;
   private final Path path;
@@ -62,9 +60,7 @@ final class StoppedLogs implements LogStore.Logs {
   private final Map<Long, BootId> peerStarts = new TreeMap<>();
   private final Set<GroupId> destroying = new TreeSet<>();
 
-  /**
-   * The groups that a corrupt or salvaged directory lists, whether or not their logs can be read.
-   */
+  /// The groups that a corrupt or salvaged directory lists, whether or not their logs can be read.
   private final Set<GroupId> listed = new TreeSet<>();
 
   private Owner owner = Owner.UNKNOWN;
@@ -72,14 +68,13 @@ final class StoppedLogs implements LogStore.Logs {
   private @Nullable HostSalvage salvage;
   private @Nullable String problem;
 
-  /** The marks whose replica is unreadable. */
+  /// The marks whose replica is unreadable.
   private final List<ReplicaMarks> strayMarks = new ArrayList<>();
 
-  /**
-   * Reads a directory. An I/O error fails the call, unless a salvage has kept all readable entries.
-   *
-   * @param isFenced whether a plan has fenced the directory, so that it holds no old log
-   */
+  /// Reads a directory. An I/O error fails the call, unless a salvage has kept all readable
+  /// entries.
+  ///
+  /// @param isFenced whether a plan has fenced the directory, so that it holds no old log
   static StoppedLogs read(Disk disk, Path path, Owner given, boolean isFenced) throws IOException {
     ReadErrorRecorder recorder = new ReadErrorRecorder(disk);
     try {
@@ -140,7 +135,7 @@ final class StoppedLogs implements LogStore.Logs {
     }
   }
 
-  /** The identity file may be corrupt or missing, so the other files count too. */
+  /// The identity file may be corrupt or missing, so the other files count too.
   private boolean isHostDirectory(List<String> data, Owner given) throws IOException {
     return SharedLogInspection.isHostDirectory(disk, path)
         || disk.exists(path.resolve("replicas"))
@@ -199,7 +194,7 @@ final class StoppedLogs implements LogStore.Logs {
     }
   }
 
-  /** Marks the logs that an earlier salvage has shortened, unless they have grown since. */
+  /// Marks the logs that an earlier salvage has shortened, unless they have grown since.
   private void addSalvageLosses() throws IOException {
     SalvageRecords.shortenedLogs(disk, path)
         .forEach((group, kept) -> {
@@ -225,7 +220,7 @@ final class StoppedLogs implements LogStore.Logs {
     salvage = plan;
   }
 
-  /** After a read error that does not recur, a salvage would replace an intact directory. */
+  /// After a read error that does not recur, a salvage would replace an intact directory.
   private void requireStillCorrupt() throws IOException {
     try {
       SharedLogInspection.open(disk, path);
@@ -250,7 +245,7 @@ final class StoppedLogs implements LogStore.Logs {
     }
   }
 
-  /** Returns the replica of a group that the report lists. */
+  /// Returns the replica of a group that the report lists.
   StoppedReplica replica(GroupId group) throws IOException {
     StoppedReplica replica = replicas.get(group);
     if (replica == null) {
@@ -259,12 +254,12 @@ final class StoppedLogs implements LogStore.Logs {
     return replica;
   }
 
-  /** Returns the plan to salvage this directory, or null unless it is a corrupt host directory. */
+  /// Returns the plan to salvage this directory, or null unless it is a corrupt host directory.
   @Nullable HostSalvage salvage() {
     return salvage;
   }
 
-  /** Takes the address that most replicas have, because a lagging one may have an old address. */
+  /// Takes the address that most replicas have, because a lagging one may have an old address.
   @Override
   public Owner owner() {
     String address =

@@ -33,16 +33,14 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One replica of {@link StoppedLogs}, which it describes as the {@link Source} of a plan.
- *
- * @param entries reads the log of a host directory; null for a group's own directory
- * @param flags the facts that depend on the directory's layout and damage
- */
+/// One replica of [StoppedLogs], which it describes as the [Source] of a plan.
+///
+/// @param entries reads the log of a host directory; null for a group's own directory
+/// @param flags the facts that depend on the directory's layout and damage
 record StoppedReplica(
     Survivor survivor, Path snapshots, @Nullable EntrySource entries, Set<Flag> flags) {
 
-  /** Describes a replica that needs no salvage. {@code hasMetadata} covers its vote and peers. */
+  /// Describes a replica that needs no salvage. `hasMetadata` covers its vote and peers.
   static StoppedReplica of(
       Survivor survivor, Path snapshots, @Nullable EntrySource entries, boolean hasMetadata) {
     RecoverableState state = survivor.state();
@@ -58,7 +56,7 @@ record StoppedReplica(
     return new StoppedReplica(survivor, snapshots, entries, flags);
   }
 
-  /** Reads a group of an intact host directory. */
+  /// Reads a group of an intact host directory.
   static StoppedReplica of(
       Disk disk, SharedLogInspection log, StoredGroup group, boolean destroyBegun)
       throws IOException {
@@ -76,10 +74,8 @@ record StoppedReplica(
     return new StoppedReplica(survivor, snapshots, entries, all);
   }
 
-  /**
-   * Returns whether a snapshot shows that the log has lost its end, because no snapshot gets ahead
-   * of the log (durability.md rule O5). A crash just after a received snapshot looks the same.
-   */
+  /// Returns whether a snapshot shows that the log has lost its end, because no snapshot gets ahead
+  /// of the log (durability.md rule O5). A crash just after a received snapshot looks the same.
   boolean endsBeforeItsSnapshot() {
     RecoverableState state = survivor.state();
     return state.log().end() < Math.max(state.base().index(), state.corruptSnapshotIndex())
@@ -99,12 +95,10 @@ record StoppedReplica(
     return self == null ? identity().list().address(identity().node()) : self.address();
   }
 
-  /**
-   * Describes the log. A group that has not run since its recovery or restore holds nothing of its
-   * own, and must not outdate the old one. It therefore counts as a log of the old bootstrap ID.
-   *
-   * @param replacements what earlier plans have done with this group in this directory
-   */
+  /// Describes the log. A group that has not run since its recovery or restore holds nothing of its
+  /// own, and must not outdate the old one. It therefore counts as a log of the old bootstrap ID.
+  ///
+  /// @param replacements what earlier plans have done with this group in this directory
   Source describe(Directory directory, Path path, Set<Flag> place, List<Replacement> replacements) {
     Identity identity = identity();
     RecoverableState state = survivor.state();
@@ -178,10 +172,8 @@ record StoppedReplica(
         memberships);
   }
 
-  /**
-   * A leader's vote for itself is durable before it leads (durability.md rule O4), and only a later
-   * term replaces that vote.
-   */
+  /// A leader's vote for itself is durable before it leads (durability.md rule O4), and only a
+  /// later term replaces that vote.
   private long ledTerm() {
     Ballot ballot = survivor.state().ballot();
     if (ballot == null || survivor.state().damage() != null) {
@@ -244,10 +236,8 @@ record StoppedReplica(
         isCut ? state.highestTerm() : last.term());
   }
 
-  /**
-   * Writes this replica's successor into a host directory, with the newest intact snapshots, the
-   * entries up to {@code lastIndex}, and then {@code appended}.
-   */
+  /// Writes this replica's successor into a host directory, with the newest intact snapshots, the
+  /// entries up to `lastIndex`, and then `appended`.
   void installIn(
       SharedLogEditor editor, Identity next, Ballot ballot, long lastIndex, EntryBatch appended)
       throws IOException {
@@ -267,7 +257,7 @@ record StoppedReplica(
         sharedEntries());
   }
 
-  /** Returns the entries of a replica in a host directory. */
+  /// Returns the entries of a replica in a host directory.
   EntrySource sharedEntries() {
     return Objects.requireNonNull(entries);
   }

@@ -9,17 +9,13 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/**
- * Shows offline commands the files that an unfinished rebuild from peers has set aside (identity.md
- * rule 22). They may hold more than the new replicas. Calls block on disk I/O.
- */
+/// Shows offline commands the files that an unfinished rebuild from peers has set aside
+/// (identity.md rule 22). They may hold more than the new replicas. Calls block on disk I/O.
 final class UnfinishedRebuild {
   private UnfinishedRebuild() {}
 
-  /**
-   * Refuses a directory that a rebuild is still emptying or filling, and old files that are still
-   * arriving. Either is incomplete, and the next start would undo any change.
-   */
+  /// Refuses a directory that a rebuild is still emptying or filling, and old files that are still
+  /// arriving. Either is incomplete, and the next start would undo any change.
   static void requireComplete(Disk disk, Path directory) throws IOException {
     RebuildJournal own = new RebuildJournal(disk, directory);
     if (own.phase() == Phase.MOVING) {
@@ -37,10 +33,8 @@ final class UnfinishedRebuild {
     }
   }
 
-  /**
-   * Like {@link #requireComplete}, for commands that only read. An operator must not conclude from
-   * an empty new replica that the directory can be deleted.
-   */
+  /// Like [#requireComplete], for commands that only read. An operator must not conclude from an
+  /// empty new replica that the directory can be deleted.
   static void requireInspectable(Disk disk, Path directory, boolean isEmpty)
       throws StorageException {
     try {
@@ -72,7 +66,7 @@ final class UnfinishedRebuild {
             + " to set-aside. Start the node once, which completes the move without any peer");
   }
 
-  /** Returns the directories with the old files of a data directory. */
+  /// Returns the directories with the old files of a data directory.
   static List<Path> paths(Disk disk, Path directory) throws IOException {
     return paths(disk, new RebuildJournal(disk, directory));
   }

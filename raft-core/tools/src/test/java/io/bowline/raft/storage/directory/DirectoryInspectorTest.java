@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests reading the identity of a stopped node's directory. */
+/// Tests reading the identity of a stopped node's directory.
 class DirectoryInspectorTest {
   @TempDir Path temp;
 

@@ -24,10 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Tests that the offline commands keep the entries before a metadata snapshot, which are the only
- * copy of their writes once every database is lost.
- */
+/// Tests that the offline commands keep the entries before a metadata snapshot, which are the only
+/// copy of their writes once every database is lost.
 class EntriesBeforeSnapshotTest {
   private static final Path SALVAGED = Path.of("/data/new");
   private static final GroupId GROUP = GroupId.of("a");
@@ -143,7 +141,7 @@ class EntriesBeforeSnapshotTest {
     return hosts.replica("a", 1);
   }
 
-  /** Writes one block for each entry. */
+  /// Writes one block for each entry.
   private void appendEach(long first, long last, long term) {
     for (long index = first; index <= last; index++) {
       hosts.append("a", 1, Entries.batch(index, term, 1, 100));

@@ -21,10 +21,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
 
-/**
- * The last surviving replica of a group, for recovery tests. It has entries 1 to 9 of term 3 (three
- * per segment), commit index 5 and a vote in term 4.
- */
+/// The last surviving replica of a group, for recovery tests. It has entries 1 to 9 of term 3
+/// (three per segment), commit index 5 and a vote in term 4.
 final class ForcedRecoveryFixture {
   final CrashDisk disk = new CrashDisk();
   final Identity originalIdentity;
@@ -55,10 +53,7 @@ final class ForcedRecoveryFixture {
     return drill.run(on, DIRECTORY);
   }
 
-  /**
-   * Asserts that the directory opens as a new single-member group whose log ends with {@code
-   * entry}.
-   */
+  /// Asserts that the directory opens as a new single-member group whose log ends with `entry`.
   void assertRecovered(CrashDisk on, EntryId entry) throws StorageException {
     try (RaftStorage storage = StorageFixture.resume(on, SMALL_PACKED)) {
       Identity now = storage.identity();

@@ -40,10 +40,8 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
-/**
- * Compares storage files byte for byte with golden files, to catch format changes and keep old
- * files readable (docs/design/formats.md). {@code -Dgolden=rewrite} regenerates them.
- */
+/// Compares storage files byte for byte with golden files, to catch format changes and keep old
+/// files readable (docs/design/formats.md). `-Dgolden=rewrite` regenerates them.
 class GoldenFilesTest {
   private static final Path GOLDEN = Path.of("src/test/resources/golden/storage");
   private static final int LINE = 16;
@@ -58,10 +56,8 @@ class GoldenFilesTest {
               "segment-sealed", segment(1),
               "segment-open", segment(2)));
 
-  /**
-   * Writes one log block of each kind (append, overwrite and empty sync marker), then restarts the
-   * storage so that the segment file also gets a footer.
-   */
+  /// Writes one log block of each kind (append, overwrite and empty sync marker), then restarts the
+  /// storage so that the segment file also gets a footer.
   private static CrashDisk writeAndRestart() throws StorageException {
     CrashDisk disk = new CrashDisk();
     RandomGenerator random = counter();
@@ -201,7 +197,7 @@ class GoldenFilesTest {
     assertThat(storage.report().blocks()).isEqualTo(4);
   }
 
-  /** Formats a hex dump with 16 bytes per line, omitting all-zero lines. */
+  /// Formats a hex dump with 16 bytes per line, omitting all-zero lines.
   private static String dump(byte[] bytes) {
     HexFormat hex = HexFormat.of().withDelimiter(" ");
     StringBuilder text = new StringBuilder();

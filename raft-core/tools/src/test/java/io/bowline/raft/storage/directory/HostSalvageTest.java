@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the salvage of a corrupt host directory. */
+/// Tests the salvage of a corrupt host directory.
 class HostSalvageTest {
   private static final Path TARGET = Path.of("/data/new");
   private static final int PAGE = 4096;
@@ -68,7 +68,7 @@ class HostSalvageTest {
     return HostFixture.stored(disk, DIRECTORY, group);
   }
 
-  /** Returns whether a plan could keep the salvaged replica of group a as one that rejoins. */
+  /// Returns whether a plan could keep the salvaged replica of group a as one that rejoins.
   private boolean canRejoin() throws IOException {
     return new HostSalvage(disk, DIRECTORY, null, null)
         .groups()
@@ -79,7 +79,7 @@ class HostSalvageTest {
         .contains(Flag.OPENS);
   }
 
-  /** Checks that a plan makes the corrupt replica of group a the only member of a new group. */
+  /// Checks that a plan makes the corrupt replica of group a the only member of a new group.
   private void assertRecoversUpTo(long index) throws IOException {
     assertThat(hosts.recover(1)).contains("recovers a on n1");
     assertThat(recovered("a").identity().founding().isComplete()).isTrue();
@@ -259,7 +259,7 @@ class HostSalvageTest {
     assertRecoversUpTo(4);
   }
 
-  /** Adds the learner in entry 2, which a snapshot covers, and then appends entries 3 and 4. */
+  /// Adds the learner in entry 2, which a snapshot covers, and then appends entries 3 and 4.
   private void createSoleVoterWithLearner() throws IOException {
     Member voter = hosts.create("a", 1).members().getFirst();
     Member learner = Member.voter(id(2), "learner:2").as(Member.Role.LEARNER);
@@ -346,7 +346,7 @@ class HostSalvageTest {
         .contains("a keeps entries up to 1@3 and MAY LOSE later ones");
   }
 
-  /** Each salvaged log must be one that the replica once had, and each loss must be announced. */
+  /// Each salvaged log must be one that the replica once had, and each loss must be announced.
   @ParameterizedTest
   @ValueSource(ints = {64 << 10, 192 << 10}) // only the smaller segments get cleaned
   void anyLostPagesLeaveAPrefixOfAFormerLog(int segmentBytes) throws IOException {

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that a plan finishes a directory in which preview 16's {@code recover} was interrupted. */
+/// Tests that a plan finishes a directory in which preview 16's `recover` was interrupted.
 class InterruptedRecoverTest {
   @TempDir Path root;
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that the offline inspectors report what the next start would find. */
+/// Tests that the offline inspectors report what the next start would find.
 class LogAndSnapshotInspectorTest {
   @TempDir Path directory;
 

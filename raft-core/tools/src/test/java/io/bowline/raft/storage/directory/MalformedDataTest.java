@@ -30,7 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests stored data whose checksums are valid, but whose content is not. */
+/// Tests stored data whose checksums are valid, but whose content is not.
 class MalformedDataTest {
   private static final int PAGE = 4096;
   private static final int APPEND = 0;
@@ -53,7 +53,7 @@ class MalformedDataTest {
     bytes.putInt(at, FieldCodec.checksum(bytes, from, length, new CRC32C()));
   }
 
-  /** Creates a host directory, and edits the first block that starts with a record of a kind. */
+  /// Creates a host directory, and edits the first block that starts with a record of a kind.
   private void editBlock(int kind, Consumer<ByteBuffer> edit) throws IOException {
     hosts.create("a", 1);
     hosts.stop();

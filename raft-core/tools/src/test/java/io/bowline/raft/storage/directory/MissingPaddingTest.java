@@ -17,7 +17,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
-/** Tests the offline readers on a log whose file ends, after a power cut, at its last entry. */
+/// Tests the offline readers on a log whose file ends, after a power cut, at its last entry.
 class MissingPaddingTest {
   private static final Path SEGMENT = StorageFixture.segment(1);
   private static final String LAST_PAYLOAD = "3@3".repeat(4);

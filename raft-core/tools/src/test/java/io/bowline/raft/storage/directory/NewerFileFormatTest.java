@@ -28,21 +28,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests that a file from a newer release prevents startup, is not reported as corrupt, and is left
- * unchanged.
- */
+/// Tests that a file from a newer release prevents startup, is not reported as corrupt, and is left
+/// unchanged.
 class NewerFileFormatTest {
   private static final String SNAPSHOT =
       "snapshots/00000000000000000005-00000000000000000003.snapshot";
 
   private final CrashDisk disk = new CrashDisk();
 
-  /**
-   * Creates the directory of a sole voter with two snapshots and a complete log. Such a node can
-   * start despite some corrupt files, so the tests would notice if a newer format were treated as
-   * corruption.
-   */
+  /// Creates the directory of a sole voter with two snapshots and a complete log. Such a node can
+  /// start despite some corrupt files, so the tests would notice if a newer format were treated as
+  /// corruption.
   @BeforeEach
   void write() throws IOException {
     Membership alone = Membership.of(Member.voter(StorageFixture.NODE, "localhost:1"));
@@ -63,10 +59,8 @@ class NewerFileFormatTest {
     }
   }
 
-  /**
-   * Each row includes the offset of the file's checksum. The value -1 means that the checksum is at
-   * the end of the file, and -2 that it is at the end given by the size field at byte 12.
-   */
+  /// Each row includes the offset of the file's checksum. The value -1 means that the checksum is
+  /// at the end of the file, and -2 that it is at the end given by the size field at byte 12.
   @ParameterizedTest
   @CsvSource({
     "identity, -2",
@@ -119,10 +113,8 @@ class NewerFileFormatTest {
     }
   }
 
-  /**
-   * Appends, at index 7, a membership entry that requires a newer library version (feature level),
-   * and one more entry. Returns the disk as a crash would leave it.
-   */
+  /// Appends, at index 7, a membership entry that requires a newer library version (feature level),
+  /// and one more entry. Returns the disk as a crash would leave it.
   private CrashDisk appendFeatureLevelRaise(long commitIndex) throws IOException {
     try (RaftStorage storage = StorageFixture.resume(disk, StorageFixture.SMALL)) {
       Membership old = storage.identity().list();

@@ -33,10 +33,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Kills an offline command, or the node before it, and cuts the power during the next command or
- * start. Repeating the command must then give the complete result.
- */
+/// Kills an offline command, or the node before it, and cuts the power during the next command or
+/// start. Repeating the command must then give the complete result.
 @Tag("long")
 class OfflineCrashPairTest {
   private final HostFixture hosts = new HostFixture();
@@ -99,7 +97,7 @@ class OfflineCrashPairTest {
     return hosts.disk.afterPowerCut(true);
   }
 
-  /** Returns the only group's identity, after checking its snapshot and its last entry. */
+  /// Returns the only group's identity, after checking its snapshot and its last entry.
   private static Identity assertComplete(CrashDisk disk, Path directory, EntryId last)
       throws IOException {
     SharedLogInspection log = SharedLogInspection.open(disk, directory);

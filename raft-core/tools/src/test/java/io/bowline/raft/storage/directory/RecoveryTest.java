@@ -33,12 +33,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests forced recovery: which entries a plan keeps of a group's own directory. */
+/// Tests forced recovery: which entries a plan keeps of a group's own directory.
 class RecoveryTest {
   private static final Path OTHER = Path.of("/data/n2");
   private static final int IN_A_PAYLOAD = 2000;
 
-  /** A million above the survivor's term. */
+  /// A million above the survivor's term.
   private static final long NEW_TERM = 1_000_004;
 
   private final ForcedRecoveryFixture survivor = new ForcedRecoveryFixture();
@@ -213,7 +213,7 @@ class RecoveryTest {
     survivor.assertRecovered(copy, new EntryId(index, NEW_TERM));
   }
 
-  /** As in figure 8 of the Raft paper, n2 has a later term, but n1 knows of a later commit. */
+  /// As in figure 8 of the Raft paper, n2 has a later term, but n1 knows of a later commit.
   @Test
   void fencedSurvivorWithACommittedEntryBeatsALaterTermEvenIfTheOtherIsNamed() throws IOException {
     SegmentedStorage place = new SegmentedStorage(disk, OTHER, SMALL_PACKED, Runnable::run);

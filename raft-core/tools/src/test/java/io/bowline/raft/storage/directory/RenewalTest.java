@@ -29,17 +29,15 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests renewal, which turns a stopped directory into a new replica that keeps its log and may
- * rejoin only the group that wrote that log.
- */
+/// Tests renewal, which turns a stopped directory into a new replica that keeps its log and may
+/// rejoin only the group that wrote that log.
 class RenewalTest {
   private static final List<String> LOG = List.of("1@1:100", "2@1:100", "3@2:100");
 
   private final CrashDisk disk = new CrashDisk();
   private final SplittableRandom random = new SplittableRandom(26);
 
-  /** Creates a member that has voted in a later term than that of its last entry. */
+  /// Creates a member that has voted in a later term than that of its last entry.
   private RaftStorage member() throws StorageException {
     RaftStorage storage = bootstrap(disk, PACKED);
     saveBallot(storage, 2);

@@ -32,10 +32,8 @@ import java.util.SplittableRandom;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that a restore either creates a complete directory for a new group or leaves nothing
- * usable.
- */
+/// Tests that a restore either creates a complete directory for a new group or leaves nothing
+/// usable.
 class RestorationTest {
   static final Restoration.Wish OPTIONS =
       new Restoration.Wish(
@@ -51,7 +49,7 @@ class RestorationTest {
 
   RestorationTest() throws IOException {}
 
-  /** Returns a backup of a snapshot that contains sessions. */
+  /// Returns a backup of a snapshot that contains sessions.
   static byte[] backup() throws IOException {
     SnapshotFiles files = Snapshots.on(new CrashDisk());
     Snapshots.publish(files, LAST.index(), 40, 24);
@@ -133,10 +131,8 @@ class RestorationTest {
     assertRefused(Arrays.copyOf(backup, backup.length + 1), ".*fails its checksum.*");
   }
 
-  /**
-   * Edits a backup so that it claims to need a newer library version, recomputes the three
-   * checksums that cover that field, and expects the restore to refuse it.
-   */
+  /// Edits a backup so that it claims to need a newer library version, recomputes the three
+  /// checksums that cover that field, and expects the restore to refuse it.
   @Test
   void rejectsBackupWithHigherFeatureLevel() {
     ByteBuffer newer = ByteBuffer.wrap(backup.clone()).order(ByteOrder.LITTLE_ENDIAN);

@@ -35,7 +35,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that an import creates either a complete group or one that no node can start. */
+/// Tests that an import creates either a complete group or one that no node can start.
 class StateImportTest {
   private static final GroupSettings SETTINGS = GroupSettings.defaults().withLevels(3, 4);
   private static final Restoration.Wish OPTIONS =
@@ -197,7 +197,7 @@ class StateImportTest {
         : Restoration.importStateIntoHost(state, LAST.index(), on, DIRECTORY, OPTIONS, random);
   }
 
-  /** Returns whether the group opens. If it does, it must hold the whole import. */
+  /// Returns whether the group opens. If it does, it must hold the whole import.
   private boolean startsWithState(Layout layout, CrashDisk on) throws IOException {
     if (layout == Layout.GROUP_DIRECTORY) {
       return startsWithState(StorageFixture.on(on));

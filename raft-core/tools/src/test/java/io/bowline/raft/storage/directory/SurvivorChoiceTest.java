@@ -41,13 +41,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests which replicas the offline commands accept, in each state that they can find. */
+/// Tests which replicas the offline commands accept, in each state that they can find.
 class SurvivorChoiceTest {
 
   private final HostFixture hosts = new HostFixture();
   private final CrashDisk disk = hosts.disk;
 
-  /** Recovers from these nodes on a copy of the disk, and returns the plan. */
+  /// Recovers from these nodes on a copy of the disk, and returns the plan.
   private String attempt(int... nodes) throws IOException {
     hosts.stop();
     return hosts.drill.run(
@@ -61,7 +61,7 @@ class SurvivorChoiceTest {
             DirectoryRefusedException.class, e -> assertThat(e.reason()).isEqualTo(reason));
   }
 
-  /** Gives n1 a membership with these roles; a null role removes the member. */
+  /// Gives n1 a membership with these roles; a null role removes the member.
   private void change(Membership record, @Nullable Role... roles) {
     List<Member> members = new ArrayList<>();
     for (int i = 0; i < roles.length; i++) {
@@ -223,7 +223,7 @@ class SurvivorChoiceTest {
     return journal;
   }
 
-  /** Creates the replica that a rebuild adds as a learner, with entries up to {@code last}. */
+  /// Creates the replica that a rebuild adds as a learner, with entries up to `last`.
   private void join(StorageProvider provider, Identity old, int last) throws IOException {
     Membership record = Objects.requireNonNull(old.founding().record());
     Member self = Member.voter(NODE, "host:1");

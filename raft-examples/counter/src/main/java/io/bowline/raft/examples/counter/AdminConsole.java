@@ -21,7 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
-/** Parses and runs the commands typed at a node's terminal, using {@link RaftAdmin}. */
+/// Parses and runs the commands typed at a node's terminal, using [RaftAdmin].
 final class AdminConsole {
   static final String HELP =
       """
@@ -41,7 +41,7 @@ final class AdminConsole {
     this.progress = progress;
   }
 
-  /** Runs a command line. The future yields the text to print, including for errors. */
+  /// Runs a command line. The future yields the text to print, including for errors.
   CompletableFuture<String> execute(String line) {
     CompletableFuture<String> answer;
     try {
@@ -83,10 +83,8 @@ final class AdminConsole {
     return changeMembership(admin, words).thenApply(AdminConsole::format);
   }
 
-  /**
-   * Returns a listener that prints a new member's progress in catching up with the log. It prints
-   * at most once per second, because the leader reports progress on every heartbeat.
-   */
+  /// Returns a listener that prints a new member's progress in catching up with the log. It prints
+  /// at most once per second, because the leader reports progress on every heartbeat.
   private Consumer<CatchUp> throttledProgressListener() {
     AtomicLong lastPrintedNanos = new AtomicLong(System.nanoTime());
     return now -> {
@@ -137,11 +135,9 @@ final class AdminConsole {
     return NodeId.of(words.get(at));
   }
 
-  /**
-   * Changes one group setting. Settings are stored with the membership, so the change applies only
-   * if the membership's log index is still the one that was read. It therefore cannot overwrite a
-   * concurrent change.
-   */
+  /// Changes one group setting. Settings are stored with the membership, so the change applies only
+  /// if the membership's log index is still the one that was read. It therefore cannot overwrite a
+  /// concurrent change.
   private static CompletableFuture<MembershipOutcome> set(RaftAdmin admin, String name, long to) {
     return admin
         .members()

@@ -11,11 +11,11 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.concurrent.CompletableFuture;
 
-/** Writes a backup to a file. The file is fsynced on success and deleted if the backup fails. */
+/// Writes a backup to a file. The file is fsynced on success and deleted if the backup fails.
 final class BackupFileWriter {
   private BackupFileWriter() {}
 
-  /** Writes to {@code file}, which must not exist. The future yields a message for the operator. */
+  /// Writes to `file`, which must not exist. The future yields a message for the operator.
   static CompletableFuture<String> write(RaftAdmin admin, Path file) {
     try {
       FileChannel out =

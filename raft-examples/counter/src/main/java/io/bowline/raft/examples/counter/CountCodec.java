@@ -11,12 +11,10 @@ import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/**
- * Encodes counts for replies and snapshots, as {@code VALUE NAME} records separated by newlines.
- *
- * <p>A name may contain newlines. If part of it would look like another record, the name is
- * URL-encoded and its record starts with {@code %}.
- */
+/// Encodes counts for replies and snapshots, as `VALUE NAME` records separated by newlines.
+///
+/// A name may contain newlines. If part of it would look like another record, the name is
+/// URL-encoded and its record starts with `%`.
 final class CountCodec {
   private static final Pattern SEPARATOR = Pattern.compile("\n(?=%?-?\\d+ )");
 

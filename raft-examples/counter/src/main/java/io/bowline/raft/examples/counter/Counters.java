@@ -13,7 +13,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The replicated state machine: a map of named counters. */
+/// The replicated state machine: a map of named counters.
 public final class Counters
     implements StateMachine<Counters.Command, List<Counters.Count>>, Snapshottable {
   public static final Codec<Command> COMMANDS = Codec.of(Command::encode, Command::decode);
@@ -21,7 +21,7 @@ public final class Counters
       Codec.of(c -> CountCodec.encode(c.stream()), CountCodec::decode);
   private volatile PersistentMap<Count> counts = PersistentMap.empty(); // also read for status
 
-  /** Adds to a counter. As a query, reads it; an empty name reads the top {@code number}. */
+  /// Adds to a counter. As a query, reads it; an empty name reads the top `number`.
   public record Command(String name, long number) {
     byte[] encode() {
       byte[] utf8 = name.getBytes(UTF_8);
@@ -34,7 +34,7 @@ public final class Counters
     }
   }
 
-  /** A counter's value. */
+  /// A counter's value.
   public record Count(String name, long value) {}
 
   @Override

@@ -26,10 +26,8 @@ import me.tongfei.progressbar.ProgressBar;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/**
- * Counts words on a three-process cluster while killing the leader, corrupting a log and wiping a
- * disk, then checks the result against a local count.
- */
+/// Counts words on a three-process cluster while killing the leader, corrupting a log and wiping a
+/// disk, then checks the result against a local count.
 @picocli.CommandLine.Command(
     name = "demo",
     description =
@@ -80,10 +78,8 @@ final class Demo implements Callable<Integer> {
     }
   }
 
-  /**
-   * Empties the directory and creates a marker file that identifies it as the demo's. Returns
-   * false, deleting nothing, if the directory holds files that may belong to someone else.
-   */
+  /// Empties the directory and creates a marker file that identifies it as the demo's. Returns
+  /// false, deleting nothing, if the directory holds files that may belong to someone else.
   static boolean prepareDirectory(Path directory) throws IOException {
     if (!ScratchDirectory.claim(directory, "demo", directory.equals(DEFAULT_DIRECTORY))) {
       return false;
@@ -92,7 +88,7 @@ final class Demo implements Callable<Integer> {
     return true;
   }
 
-  /** Builds the command line that runs {@code serve} in a child JVM. Every start uses the same. */
+  /// Builds the command line that runs `serve` in a child JVM. Every start uses the same.
   private static List<String> command(ProcessCluster cluster, int number) {
     String hosts =
         IntStream.range(0, cluster.size())
@@ -149,7 +145,7 @@ final class Demo implements Callable<Integer> {
     return verifyCounts(words, counted, load);
   }
 
-  /** Corrupts a running node's log, waits for the node to repair it, and describes the repair. */
+  /// Corrupts a running node's log, waits for the node to repair it, and describes the repair.
   private static String corruptAndAwaitRepair(ProcessCluster cluster, int node) throws IOException {
     Path segment = LogCorruptor.flipBit(cluster.data(node));
     long start = System.nanoTime();
@@ -159,9 +155,7 @@ final class Demo implements Callable<Integer> {
         .formatted(segment.getFileName(), cluster.name(node), millis);
   }
 
-  /**
-   * Restarts a node with an empty directory, and waits until autopilot has replaced its replica.
-   */
+  /// Restarts a node with an empty directory, and waits until autopilot has replaced its replica.
   private static String wipeAndAwaitReplacement(ProcessCluster cluster, int node)
       throws IOException {
     cluster.process(node).close();
@@ -173,7 +167,7 @@ final class Demo implements Callable<Integer> {
     return "wiped %s; it was a voter again in %s ms".formatted(cluster.name(node), millis);
   }
 
-  /** Returns the node's first report that meets the condition. */
+  /// Returns the node's first report that meets the condition.
   private static Report await(
       ProcessCluster cluster, int node, String failure, Predicate<Report> condition)
       throws IOException {
@@ -187,7 +181,7 @@ final class Demo implements Callable<Integer> {
     throw new IOException(cluster.name(node) + " " + failure + ": see " + cluster.log(node));
   }
 
-  /** Requests snapshots under load, because the log is too short to trigger them automatically. */
+  /// Requests snapshots under load, because the log is too short to trigger them automatically.
   private static void takeSnapshots(ProcessCluster cluster) throws IOException {
     for (int number = 0; number < MEMBERS; number++) {
       String answer = cluster.process(number).ask("snapshot", TIMEOUT).orElse("no answer");
@@ -205,7 +199,7 @@ final class Demo implements Callable<Integer> {
     bar.stepTo(load.completed());
   }
 
-  /** Waits until the node has the same applied index and counters as the leader. */
+  /// Waits until the node has the same applied index and counters as the leader.
   private static Report awaitCaughtUp(ProcessCluster cluster, int node) throws IOException {
     Predicate<Report> matchesLeader =
         own ->

@@ -7,7 +7,7 @@ import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import picocli.CommandLine;
 
-/** Prints a user's mistake as one line. Any other exception keeps its stack trace. */
+/// Prints a user's mistake as one line. Any other exception keeps its stack trace.
 final class ErrorReporter implements CommandLine.IExecutionExceptionHandler {
   @Override
   public int handleExecutionException(
@@ -23,13 +23,13 @@ final class ErrorReporter implements CommandLine.IExecutionExceptionHandler {
     };
   }
 
-  /** Prints the message, and returns the exit code of a failed command. */
+  /// Prints the message, and returns the exit code of a failed command.
   static int report(String message) {
     System.err.println("error: " + ControlCharacters.escape(message));
     return 1;
   }
 
-  /** Names this app's flags, because the library's remedies name Java methods. */
+  /// Names this app's flags, because the library's remedies name Java methods.
   private static String explain(RaftException e) {
     if (e.getCause() instanceof BindException bind) {
       return bind.getMessage() + ". The address comes from --nodes";

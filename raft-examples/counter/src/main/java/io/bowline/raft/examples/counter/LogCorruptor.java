@@ -7,14 +7,14 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** Damages the log of a running demo node, as a failing disk would. */
+/// Damages the log of a running demo node, as a failing disk would.
 final class LogCorruptor {
-  /** An offset inside a segment's first block, which follows the 4 KiB segment header. */
+  /// An offset inside a segment's first block, which follows the 4 KiB segment header.
   private static final int OFFSET = 4096 + 72;
 
   private LogCorruptor() {}
 
-  /** Flips one bit in the oldest log segment of a data directory, and returns that file. */
+  /// Flips one bit in the oldest log segment of a data directory, and returns that file.
   static Path flipBit(Path data) throws IOException {
     Path segment;
     try (Stream<Path> files = Files.list(data.resolve("log"))) {

@@ -9,13 +9,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** Formats membership and catch-up progress for the admin console. */
+/// Formats membership and catch-up progress for the admin console.
 final class MembershipFormatter {
   private MembershipFormatter() {}
 
-  /**
-   * Formats a summary line and one line per member. On the leader, includes replication progress.
-   */
+  /// Formats a summary line and one line per member. On the leader, includes replication progress.
   static String format(NodeStatus status) {
     StringBuilder head = new StringBuilder("index " + status.membershipIndex());
     head.append(status.leader() == null ? ", no leader" : ", leader " + status.leader());

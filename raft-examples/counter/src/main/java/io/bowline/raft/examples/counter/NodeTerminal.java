@@ -11,11 +11,11 @@ import java.util.List;
 import java.util.Scanner;
 import java.util.concurrent.CountDownLatch;
 
-/** Serves status and admin commands on a node's stdin, for an operator or a parent process. */
+/// Serves status and admin commands on a node's stdin, for an operator or a parent process.
 public final class NodeTerminal {
   private NodeTerminal() {}
 
-  /** Blocks until the process is terminated or, in child mode, until the parent closes stdin. */
+  /// Blocks until the process is terminated or, in child mode, until the parent closes stdin.
   static void serve(RaftHost host, RaftNode<?, ?> node, Counters counters, boolean child)
       throws IOException, InterruptedException {
     // Close the host on SIGTERM and Ctrl-C, so that a leader transfers leadership and clients do
@@ -38,7 +38,7 @@ public final class NodeTerminal {
     new CountDownLatch(1).await(); // keep serving after stdin is closed
   }
 
-  /** Reads commands without waiting for their results, so that a pending one can be cancelled. */
+  /// Reads commands without waiting for their results, so that a pending one can be cancelled.
   private static void readCommands(AdminConsole console) {
     Scanner lines = new Scanner(System.in, StandardCharsets.UTF_8);
     while (lines.hasNextLine()) {
@@ -49,7 +49,7 @@ public final class NodeTerminal {
     }
   }
 
-  /** Returns the node's status as one line of {@code name=value} pairs for the parent process. */
+  /// Returns the node's status as one line of `name=value` pairs for the parent process.
   public static String report(RaftNode<?, ?> node, Counters counters) {
     NodeStatus status = node.status().join();
     SnapshotStatus.Newest snapshot = status.snapshots().newest();

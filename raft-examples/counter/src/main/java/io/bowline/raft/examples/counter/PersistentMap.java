@@ -10,20 +10,16 @@ import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An immutable map with string keys. {@link #with} returns a new map that shares most of its
- * structure with this one, so a snapshot needs no copy.
- *
- * <p>Implemented as a treap: a binary search tree by name and a max-heap by rank.
- *
- * @param <V> the value type
- */
+/// An immutable map with string keys. [#with] returns a new map that shares most of its structure
+/// with this one, so a snapshot needs no copy.
+///
+/// Implemented as a treap: a binary search tree by name and a max-heap by rank.
+///
+/// @param <V> the value type
 final class PersistentMap<V> {
-  /** A subtree. Invariant: no descendant has a higher rank than its root. */
+  /// A subtree. Invariant: no descendant has a higher rank than its root.
   private record Tree<V>(String name, V value, @Nullable Tree<V> left, @Nullable Tree<V> right) {
-    /**
-     * The heap priority. The hash is scrambled so that sequential names do not unbalance the tree.
-     */
+    /// The heap priority. The hash is scrambled so that sequential names do not unbalance the tree.
     int rank() {
       return name.hashCode() * 0x9E3779B9;
     }
@@ -43,7 +39,7 @@ final class PersistentMap<V> {
     return new PersistentMap<>(null);
   }
 
-  /** Builds a map of the values, using {@code name} to derive each key. */
+  /// Builds a map of the values, using `name` to derive each key.
   static <V> PersistentMap<V> of(Iterable<V> values, Function<V, String> name) {
     PersistentMap<V> map = empty();
     for (V value : values) {
@@ -52,7 +48,7 @@ final class PersistentMap<V> {
     return map;
   }
 
-  /** Returns a map in which {@code name} maps to {@code value}. This map is unchanged. */
+  /// Returns a map in which `name` maps to `value`. This map is unchanged.
   PersistentMap<V> with(String name, V value) {
     return new PersistentMap<>(put(root, name, value));
   }
@@ -85,7 +81,7 @@ final class PersistentMap<V> {
     return at == null ? defaultValue : at.value;
   }
 
-  /** Returns the values, sorted by name. */
+  /// Returns the values, sorted by name.
   Stream<V> values() {
     return StreamSupport.stream(
         Spliterators.spliteratorUnknownSize(new InOrderIterator<>(root), Spliterator.ORDERED),
@@ -93,7 +89,7 @@ final class PersistentMap<V> {
   }
 
   private static final class InOrderIterator<V> implements Iterator<V> {
-    /** Nodes whose value and right subtree are still to be visited; the next node is on top. */
+    /// Nodes whose value and right subtree are still to be visited; the next node is on top.
     private final Deque<Tree<V>> stack = new ArrayDeque<>();
 
     InOrderIterator(@Nullable Tree<V> root) {

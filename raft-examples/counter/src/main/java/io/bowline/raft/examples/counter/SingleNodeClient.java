@@ -21,14 +21,12 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
 
-/**
- * A client for exactly one node, which neither follows redirects nor retries requests. Requests
- * that are pending when the connection closes complete as {@code Unknown}.
- */
+/// A client for exactly one node, which neither follows redirects nor retries requests. Requests
+/// that are pending when the connection closes complete as `Unknown`.
 public final class SingleNodeClient implements ClientTransport.Listener, AutoCloseable {
   private static final long RETRY_NANOS = 20_000_000;
 
-  /** The least time for a step of connecting. A JVM's first connection must also load gRPC. */
+  /// The least time for a step of connecting. A JVM's first connection must also load gRPC.
   private static final long MIN_STEP_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final GrpcClientTransport transport = GrpcClientTransport.plaintext();
@@ -41,13 +39,13 @@ public final class SingleNodeClient implements ClientTransport.Listener, AutoClo
     connection = transport.connect(address, this);
   }
 
-  /** Connects and completes the handshake, retrying until the timeout expires. */
+  /// Connects and completes the handshake, retrying until the timeout expires.
   public static SingleNodeClient connect(String address, Duration timeout)
       throws TimeoutException, InterruptedException {
     return connect(address, timeout, _ -> {});
   }
 
-  /** Also reports each refused handshake, which shows that the node runs but does not serve. */
+  /// Also reports each refused handshake, which shows that the node runs but does not serve.
   static SingleNodeClient connect(String address, Duration timeout, Consumer<Refusal> onRefusal)
       throws TimeoutException, InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
@@ -95,7 +93,7 @@ public final class SingleNodeClient implements ClientTransport.Listener, AutoClo
         id -> new ClientRequest.Command(id, CounterMain.GROUP, timeout.toNanos(), session, add));
   }
 
-  /** Extracts the counter's value from a reply to {@link #query} or {@link #add}. */
+  /// Extracts the counter's value from a reply to [#query] or [#add].
   public static long value(ClientReply.Done done) {
     return Counters.COUNTS.decode(done.reply().view()).getFirst().value();
   }

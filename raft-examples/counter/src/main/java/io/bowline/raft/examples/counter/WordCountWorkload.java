@@ -15,10 +15,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The demo's workload: several pipelined clients submit one increment per word. Each completed call
- * starts the next one, on the client's callback thread.
- */
+/// The demo's workload: several pipelined clients submit one increment per word. Each completed
+/// call starts the next one, on the client's callback thread.
 final class WordCountWorkload implements AutoCloseable {
   private static final int CLIENTS = 4;
   private static final int IN_FLIGHT = 256;
@@ -34,10 +32,7 @@ final class WordCountWorkload implements AutoCloseable {
   private final long[] sentNanos;
   private final long[] doneNanos;
 
-  /**
-   * For each call that throttling has postponed, the client that will make it. Guarded by {@code
-   * this}.
-   */
+  /// For each call that throttling has postponed, the client that will make it. Guarded by `this`.
   private final List<RaftClient<Command, List<Count>>> suspendedSlots = new ArrayList<>();
 
   private boolean throttled;
@@ -105,15 +100,13 @@ final class WordCountWorkload implements AutoCloseable {
         && suspendedSlots.add(client);
   }
 
-  /**
-   * Slows the workload by keeping fewer calls in flight, so that it does not run out of words
-   * before the demo has injected all its faults.
-   */
+  /// Slows the workload by keeping fewer calls in flight, so that it does not run out of words
+  /// before the demo has injected all its faults.
   synchronized void throttle() {
     throttled = true;
   }
 
-  /** Restores full concurrency after {@link #throttle}. */
+  /// Restores full concurrency after [#throttle].
   void unthrottle() {
     List<RaftClient<Command, List<Count>>> woken;
     synchronized (this) {
@@ -124,7 +117,7 @@ final class WordCountWorkload implements AutoCloseable {
     woken.forEach(this::sendNext);
   }
 
-  /** Returns the number of words with a final outcome, successful or not. */
+  /// Returns the number of words with a final outcome, successful or not.
   int completed() {
     return completed.get();
   }
@@ -133,24 +126,24 @@ final class WordCountWorkload implements AutoCloseable {
     return acknowledged.sum();
   }
 
-  /** Returns the number of retries, both inside the clients and by this workload. */
+  /// Returns the number of retries, both inside the clients and by this workload.
   long retried() {
     return refusals.sum() + clients.stream().mapToLong(client -> client.stats().retries()).sum();
   }
 
-  /** Describes the most recent failure that could not be retried safely. */
+  /// Describes the most recent failure that could not be retried safely.
   String lastError() {
     return lastError;
   }
 
-  /** Acknowledgements per second, from the first call to the last answer. */
+  /// Acknowledgements per second, from the first call to the last answer.
   double perSecond() {
     long first = Arrays.stream(sentNanos).min().orElse(0);
     long last = Arrays.stream(doneNanos).max().orElse(0);
     return last > first ? acknowledged() * 1e9 / (last - first) : 0;
   }
 
-  /** Returns the latency of acknowledged calls at the given quantile, from 0 to 1. */
+  /// Returns the latency of acknowledged calls at the given quantile, from 0 to 1.
   Duration latency(double quantile) {
     long[] nanos = new long[words.size()];
     int count = 0;
@@ -163,7 +156,7 @@ final class WordCountWorkload implements AutoCloseable {
     return Duration.ofNanos(count == 0 ? 0 : nanos[(int) (quantile * (count - 1))]);
   }
 
-  /** Returns the longest gap between acknowledgements that ended after the given time. */
+  /// Returns the longest gap between acknowledgements that ended after the given time.
   Duration gapAfter(long instantNanos) {
     AckTimes acks = new AckTimes();
     Arrays.stream(doneNanos).filter(nanos -> nanos != 0).forEach(acks::add);

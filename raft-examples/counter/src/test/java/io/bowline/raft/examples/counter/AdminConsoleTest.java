@@ -22,11 +22,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that each console command runs the corresponding admin operation. */
+/// Tests that each console command runs the corresponding admin operation.
 class AdminConsoleTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-  /** The first leader elects itself at once, and keeps the lead on a busy machine. */
+  /// The first leader elects itself at once, and keeps the lead on a busy machine.
   private static final RaftConfig CONFIG =
       RaftConfig.builder().electionTimeout(Duration.ofSeconds(10)).proposalTimeout(TIMEOUT).build();
 

@@ -10,19 +10,19 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 
-/** A counter state machine with deliberate bugs, used to prove that the checks can fail. */
+/// A counter state machine with deliberate bugs, used to prove that the checks can fail.
 final class BrokenCounters implements StateMachine<Command, List<Count>> {
-  /** The bug to inject. */
+  /// The bug to inject.
   enum Bug {
-    /** Every seventh increment is acknowledged but not stored. */
+    /// Every seventh increment is acknowledged but not stored.
     LOST_INCREMENT,
-    /** Every seventh increment is applied twice. */
+    /// Every seventh increment is applied twice.
     DUPLICATE_INCREMENT,
-    /** Some replicas store a counter that the others lack. */
+    /// Some replicas store a counter that the others lack.
     DIVERGENT_REPLICA,
-    /** Reads use a stale copy that is refreshed only periodically. */
+    /// Reads use a stale copy that is refreshed only periodically.
     STALE_READ,
-    /** Two increments get the same answer. */
+    /// Two increments get the same answer.
     DUPLICATE_REPLY
   }
 
@@ -39,7 +39,7 @@ final class BrokenCounters implements StateMachine<Command, List<Count>> {
     this.instanceNumber = instanceNumber;
   }
 
-  /** Returns a state machine factory for one cluster. */
+  /// Returns a state machine factory for one cluster.
   static Supplier<StateMachine<Command, List<Count>>> with(Bug bug) {
     AtomicInteger made = new AtomicInteger();
     return () -> new BrokenCounters(bug, made.incrementAndGet());

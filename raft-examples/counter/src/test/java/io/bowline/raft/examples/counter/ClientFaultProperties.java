@@ -7,15 +7,13 @@ import net.jqwik.api.Arbitrary;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Provide;
 
-/** Counter properties that hold when clients crash before receiving a reply and nodes restart. */
+/// Counter properties that hold when clients crash before receiving a reply and nodes restart.
 class ClientFaultProperties {
   private final FaultArbitraries faults =
       RaftArbitraries.faults(CounterRun.NODES, CounterRun.CLIENTS);
 
-  /**
-   * The simulation that each property runs. It uses the real state machine, unless {@link
-   * PropertiesDetectBugsTest} substitutes a buggy one.
-   */
+  /// The simulation that each property runs. It uses the real state machine, unless
+  /// [PropertiesDetectBugsTest] substitutes a buggy one.
   CounterRun run = new CounterRun(Counters::new);
 
   @FaultProperty

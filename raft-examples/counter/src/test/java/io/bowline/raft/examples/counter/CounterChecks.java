@@ -15,14 +15,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/**
- * Assertions about the counters and the clients' replies, checked at the end of each simulation
- * run.
- */
+/// Assertions about the counters and the clients' replies, checked at the end of each simulation
+/// run.
 final class CounterChecks {
   private CounterChecks() {}
 
-  /** Asserts that every replica includes all acknowledged increments. */
+  /// Asserts that every replica includes all acknowledged increments.
   static void assertNoLostIncrements(RunEnd<Command, List<Count>> end) {
     Map<String, Long> acknowledged = sums(end.acknowledged());
     for (Map<String, Long> replica : replicas(end)) {
@@ -33,7 +31,7 @@ final class CounterChecks {
     }
   }
 
-  /** Asserts that no counter exceeds the sum of its submitted increments, despite retries. */
+  /// Asserts that no counter exceeds the sum of its submitted increments, despite retries.
   static void assertNoDuplicateIncrements(RunEnd<Command, List<Count>> end) {
     Map<String, Long> submitted = sums(end.acknowledged());
     sums(end.unknown()).forEach((name, sum) -> submitted.merge(name, sum, Long::sum));
@@ -47,7 +45,7 @@ final class CounterChecks {
     }
   }
 
-  /** Asserts that no refused increment was applied. */
+  /// Asserts that no refused increment was applied.
   static void assertRefusedNotApplied(RunEnd<Command, List<Count>> end) {
     for (Map<String, Long> replica : replicas(end)) {
       for (Command refused : end.refused()) {
@@ -60,16 +58,14 @@ final class CounterChecks {
     }
   }
 
-  /** Asserts that all replicas have the same counters. */
+  /// Asserts that all replicas have the same counters.
   static void assertReplicasAgree(RunEnd<Command, List<Count>> end) {
     List<Map<String, Long>> replicas = replicas(end);
     assertThat(replicas).allSatisfy(replica -> assertThat(replica).isEqualTo(replicas.getFirst()));
   }
 
-  /**
-   * Asserts that no call returns a lower counter value than another call had already returned
-   * before it started.
-   */
+  /// Asserts that no call returns a lower counter value than another call had already returned
+  /// before it started.
   static void assertNoStaleReads(RunEnd<Command, List<Count>> end) {
     List<ClientCall<Command, List<Count>>> answers = visits(end);
     for (ClientCall<Command, List<Count>> read : answers) {
@@ -83,7 +79,7 @@ final class CounterChecks {
     }
   }
 
-  /** Asserts that the replies to increments strictly increase in log order. */
+  /// Asserts that the replies to increments strictly increase in log order.
   static void assertRepliesIncrease(RunEnd<Command, List<Count>> end) {
     List<Long> values =
         visits(end).stream()
@@ -94,7 +90,7 @@ final class CounterChecks {
     assertThat(values).isSorted().doesNotHaveDuplicates();
   }
 
-  /** Asserts that a node acknowledges no call while it is isolated. */
+  /// Asserts that a node acknowledges no call while it is isolated.
   static void assertIsolatedNodeAcknowledgesNothing(RunEnd<Command, List<Count>> end) {
     for (Strike isolation : isolations(end)) {
       assertThat(callsDuringIsolation(end, isolation))
@@ -105,10 +101,8 @@ final class CounterChecks {
     }
   }
 
-  /**
-   * Returns whether any call was made on a node while it was cut off from the others. Without such
-   * a call, {@code assertIsolatedNodeAcknowledgesNothing} has nothing to check.
-   */
+  /// Returns whether any call was made on a node while it was cut off from the others. Without such
+  /// a call, `assertIsolatedNodeAcknowledgesNothing` has nothing to check.
   static boolean hasCallOnIsolatedNode(RunEnd<Command, List<Count>> end) {
     return isolations(end).stream()
         .anyMatch(isolation -> !callsDuringIsolation(end, isolation).isEmpty());
@@ -120,10 +114,8 @@ final class CounterChecks {
         .toList();
   }
 
-  /**
-   * Returns the calls that were submitted directly on a node while the given fault cut it off from
-   * the other nodes.
-   */
+  /// Returns the calls that were submitted directly on a node while the given fault cut it off from
+  /// the other nodes.
   private static List<ClientCall<Command, List<Count>>> callsDuringIsolation(
       RunEnd<Command, List<Count>> end, Strike isolation) {
     String node = ((NetworkFault.Isolate) isolation.fault()).node().value();
@@ -139,12 +131,12 @@ final class CounterChecks {
     return strike.atNanos() + strike.lengthNanos();
   }
 
-  /** Returns when the isolation ends, which is no later than the end of the run. */
+  /// Returns when the isolation ends, which is no later than the end of the run.
   private static long healedAtNanos(Strike isolation) {
     return Math.min(endNanos(isolation), CounterRun.LENGTH.toNanos());
   }
 
-  /** Asserts that an increment submitted after the last fault ended was acknowledged. */
+  /// Asserts that an increment submitted after the last fault ended was acknowledged.
   static void assertServiceRecovers(RunEnd<Command, List<Count>> end) {
     long lastFaultEndNanos =
         end.faults().strikes().stream().mapToLong(CounterChecks::endNanos).max().orElse(0);

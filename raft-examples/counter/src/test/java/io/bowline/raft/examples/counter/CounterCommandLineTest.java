@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks what the counter's process prints after a newcomer's mistakes. */
+/// Checks what the counter's process prints after a newcomer's mistakes.
 @Tag("slow")
 class CounterCommandLineTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -98,7 +98,7 @@ class CounterCommandLineTest {
     return NodeProcess.start(command, directory.resolve("n1.log"));
   }
 
-  /** Returns the last line of a command that fails. A node first logs that it has no TLS. */
+  /// Returns the last line of a command that fails. A node first logs that it has no TLS.
   private String errorOf(String arguments) throws Exception {
     List<String> output = run(arguments, 1);
     assertThat(output).hasSizeBetween(1, 2);

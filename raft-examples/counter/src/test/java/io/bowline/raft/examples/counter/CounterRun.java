@@ -13,13 +13,11 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/**
- * Simulates three counter nodes and two clients under a fault schedule. Half of the increments go
- * to the shared counter {@code visits}. Each of the others uses a unique counter, so that a check
- * can determine whether that particular increment was applied.
- */
+/// Simulates three counter nodes and two clients under a fault schedule. Half of the increments go
+/// to the shared counter `visits`. Each of the others uses a unique counter, so that a check can
+/// determine whether that particular increment was applied.
 final class CounterRun {
-  /** Simulated time after which all remaining faults are healed. */
+  /// Simulated time after which all remaining faults are healed.
   static final Duration LENGTH = Duration.ofSeconds(12);
 
   static final int NODES = 3;
@@ -27,12 +25,12 @@ final class CounterRun {
 
   private final Supplier<StateMachine<Command, List<Count>>> machine;
 
-  /** Takes a factory for the state machine, either the real one or a deliberately buggy one. */
+  /// Takes a factory for the state machine, either the real one or a deliberately buggy one.
   CounterRun(Supplier<StateMachine<Command, List<Count>>> machine) {
     this.machine = machine;
   }
 
-  /** Runs the simulation. Fails if {@code atEnd} or one of the test kit's own checks fails. */
+  /// Runs the simulation. Fails if `atEnd` or one of the test kit's own checks fails.
   void check(long seed, FaultSchedule faults, Consumer<RunEnd<Command, List<Count>>> atEnd) {
     RunPlan plan =
         RunPlan.of(seed)

@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Scripted fault scenarios: an isolated leader, a power failure and a leader crash. */
+/// Scripted fault scenarios: an isolated leader, a power failure and a leader crash.
 class CounterStoriesTest {
   private static final Command ONE_VISIT = new Command("visits", 1);
   private static final Command VISITS = new Command("visits", 0);

@@ -21,10 +21,8 @@ import net.jqwik.api.Provide;
 import net.jqwik.api.domains.Domain;
 import net.jqwik.api.domains.DomainContext;
 
-/**
- * Property tests that run the counters in the simulator with random faults and increments. On
- * failure, jqwik shrinks both to a minimal example.
- */
+/// Property tests that run the counters in the simulator with random faults and increments. On
+/// failure, jqwik shrinks both to a minimal example.
 @Pictured
 @Domain(RaftDomain.class)
 @Domain(DomainContext.Global.class)

@@ -8,7 +8,7 @@ import io.bowline.raft.testkit.junit.SimTest;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 
-/** Runs the counter state machine under simulated crashes, network faults and disk faults. */
+/// Runs the counter state machine under simulated crashes, network faults and disk faults.
 @Tag("long")
 class CountersSimTest {
   @SimTest(seeds = 10)

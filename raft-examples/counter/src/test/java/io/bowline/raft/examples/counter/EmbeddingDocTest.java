@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks that the manual shows the tutorial's files exactly as this module builds them. */
+/// Checks that the manual shows the tutorial's files exactly as this module builds them.
 class EmbeddingDocTest {
   private static final Path ROOT = Path.of("../..");
   private static final Path SOURCES = Path.of("src/test/java/com/example/visits");

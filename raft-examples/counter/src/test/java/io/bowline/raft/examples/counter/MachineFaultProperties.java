@@ -9,16 +9,14 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Provide;
 import net.jqwik.api.Tag;
 
-/** Counter properties that hold under process, power, disk and clock faults. */
+/// Counter properties that hold under process, power, disk and clock faults.
 @Tag("slow")
 class MachineFaultProperties {
   private final FaultArbitraries faults =
       RaftArbitraries.faults(CounterRun.NODES, CounterRun.CLIENTS);
 
-  /**
-   * The simulation that each property runs. It uses the real state machine, unless {@link
-   * PropertiesDetectBugsTest} substitutes a buggy one.
-   */
+  /// The simulation that each property runs. It uses the real state machine, unless
+  /// [PropertiesDetectBugsTest] substitutes a buggy one.
   CounterRun run = new CounterRun(Counters::new);
 
   @FaultProperty

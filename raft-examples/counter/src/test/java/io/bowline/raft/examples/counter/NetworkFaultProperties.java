@@ -12,16 +12,14 @@ import net.jqwik.api.statistics.Statistics;
 import net.jqwik.api.statistics.StatisticsReport;
 import net.jqwik.api.statistics.StatisticsReport.StatisticsReportMode;
 
-/** Counter properties that hold under network faults. */
+/// Counter properties that hold under network faults.
 @Tag("slow")
 class NetworkFaultProperties {
   private final FaultArbitraries faults =
       RaftArbitraries.faults(CounterRun.NODES, CounterRun.CLIENTS);
 
-  /**
-   * The simulation that each property runs. It uses the real state machine, unless {@link
-   * PropertiesDetectBugsTest} substitutes a buggy one.
-   */
+  /// The simulation that each property runs. It uses the real state machine, unless
+  /// [PropertiesDetectBugsTest] substitutes a buggy one.
   CounterRun run = new CounterRun(Counters::new);
 
   @FaultProperty

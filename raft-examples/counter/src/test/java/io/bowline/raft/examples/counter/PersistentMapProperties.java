@@ -8,7 +8,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.Size;
 
-/** Checks {@link PersistentMap} against a {@link TreeMap} as the reference model. */
+/// Checks [PersistentMap] against a [TreeMap] as the reference model.
 class PersistentMapProperties {
   @Property(tries = 200)
   void matchesTreeMapAndPreservesOldVersions(@ForAll @Size(max = 200) List<Byte> names) {

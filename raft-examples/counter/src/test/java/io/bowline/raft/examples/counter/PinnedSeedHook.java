@@ -8,14 +8,12 @@ import net.jqwik.api.lifecycle.PropertyExecutionResult;
 import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 
-/**
- * Keeps this project's build short and repeatable, by giving the properties that run simulations a
- * fixed seed and fewer tries. With {@code -Dbowline.properties.seed=N}, they make all their tries
- * from that seed instead.
- *
- * <p>jqwik finds the hook in {@code META-INF/services}, so a property that is copied to another
- * project tries new faults in every build.
- */
+/// Keeps this project's build short and repeatable, by giving the properties that run simulations a
+/// fixed seed and fewer tries. With `-Dbowline.properties.seed=N`, they make all their tries from
+/// that seed instead.
+///
+/// jqwik finds the hook in `META-INF/services`, so a property that is copied to another project
+/// tries new faults in every build.
 public final class PinnedSeedHook implements AroundPropertyHook {
   private static final String SEED = "2026";
   private static final int TRIES = 8;

@@ -18,13 +18,13 @@ import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests that each counter property fails on the bug that it is meant to detect. */
+/// Tests that each counter property fails on the bug that it is meant to detect.
 @Tag("slow")
 class PropertiesDetectBugsTest {
   private static final long SECOND = 1_000_000_000L;
   private static final long SEED = 1;
 
-  /** A sample of the faults that the properties generate. */
+  /// A sample of the faults that the properties generate.
   private static final FaultSchedule FAULTS =
       FaultSchedule.parse(
           """

@@ -5,7 +5,7 @@ import io.bowline.raft.examples.counter.Counters.Command;
 import io.bowline.raft.examples.counter.Counters.Count;
 import java.util.List;
 
-/** A batch of one command, for calling the state machine directly without a Raft node. */
+/// A batch of one command, for calling the state machine directly without a Raft node.
 final class SingleCommandBatch implements CommittedBatch<Command, List<Count>> {
   private final Command command;
   private int position;

@@ -3,7 +3,7 @@ package io.bowline.raft.examples.etcd;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 
-/** The errors of etcd. Its clients recognize them by their text, which must therefore be exact. */
+/// The errors of etcd. Its clients recognize them by their text, which must therefore be exact.
 enum EtcdError {
   EMPTY_KEY(Status.Code.INVALID_ARGUMENT, "key is not provided"),
   EMPTY_OPERATION(Status.Code.INVALID_ARGUMENT, "key not found"),
@@ -33,7 +33,7 @@ enum EtcdError {
     }
   }
 
-  /** Refuses a request that etcd would serve, so that no client mistakes the answer for etcd's. */
+  /// Refuses a request that etcd would serve, so that no client mistakes the answer for etcd's.
   static void unimplementedIf(boolean condition, String feature) {
     if (condition) {
       throw Status.UNIMPLEMENTED

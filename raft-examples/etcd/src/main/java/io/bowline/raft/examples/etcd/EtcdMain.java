@@ -10,7 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Runs the three nodes on loopback, or one of them. */
+/// Runs the three nodes on loopback, or one of them.
 public final class EtcdMain {
   public static void main(String[] args) throws Exception {
     if (!String.join("\n", args).matches(".+\n\\d{1,5}(\n[123])?")) {
@@ -22,7 +22,7 @@ public final class EtcdMain {
     Thread.currentThread().join(); // The library's threads do not keep the process alive.
   }
 
-  /** Every start is the same. Autopilot forms the group, and replaces a node that lost its data. */
+  /// Every start is the same. Autopilot forms the group, and replaces a node that lost its data.
   private static void start(int number, Path data, int first) throws Exception {
     int port = first + number - 1;
     String hosts = "n1=127.0.0.1:%s, n2=127.0.0.1:%s, n3=127.0.0.1:%s";

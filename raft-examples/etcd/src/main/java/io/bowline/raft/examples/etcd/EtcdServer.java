@@ -22,12 +22,12 @@ import java.util.Objects;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 
-/** Maps etcd's RPCs to the service. gRPC answers all other methods with UNIMPLEMENTED. */
+/// Maps etcd's RPCs to the service. gRPC answers all other methods with UNIMPLEMENTED.
 final class EtcdServer {
-  /** The shortest lease that etcd grants with its default election timeout. */
+  /// The shortest lease that etcd grants with its default election timeout.
   private static final long MIN_TTL_SECONDS = 2;
 
-  /** The largest message that etcd reads by default. */
+  /// The largest message that etcd reads by default.
   private static final int MAX_MESSAGE_BYTES = 2 << 20;
 
   private final HashMap<String, ServerServiceDefinition.Builder> services = new HashMap<>();

@@ -20,13 +20,11 @@ import io.grpc.protobuf.StatusProto;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
-/**
- * The replicated service: its commands, queries and timers. A command that throws would halt the
- * node, so a reply is a {@link Status} that holds either an error or etcd's response.
- *
- * <p>{@link EtcdServer} receives a request, {@link RequestValidator} checks it, and the group runs
- * it here. {@link KeyReader}, {@link KeyWriter}, {@link History} and {@link Leases} hold the logic.
- */
+/// The replicated service: its commands, queries and timers. A command that throws would halt the
+/// node, so a reply is a [Status] that holds either an error or etcd's response.
+///
+/// [EtcdServer] receives a request, [RequestValidator] checks it, and the group runs it here.
+/// [KeyReader], [KeyWriter], [History] and [Leases] hold the logic.
 final class EtcdService {
   private static final Codec<Status> REPLY = ProtobufCodec.of(Status.parser());
 
@@ -45,12 +43,12 @@ final class EtcdService {
       QueryType.of("range", ProtobufCodec.of(RangeRequest.parser()), REPLY);
   static final QueryType<Long, Status> TTL = QueryType.of("ttl", Codec.int64(), REPLY);
 
-  /** Returns the events from a revision on. A watch waits until that revision exists. */
+  /// Returns the events from a revision on. A watch waits until that revision exists.
   static final QueryType<Long, WatchResponse> CHANGES =
       QueryType.of("changes", Codec.int64(), ProtobufCodec.of(WatchResponse.parser()))
           .waitingOn(_ -> "", (from, page) -> page.getHeader().getRevision() >= from);
 
-  /** Has no limits, because one delete may cover every key. */
+  /// Has no limits, because one delete may cover every key.
   static final RocksService SERVICE =
       RocksService.of(KeyReader.KEYS, History.EVENTS, History.MARKS)
           .tables(Leases.TTLS, Leases.ATTACHED, Leases.ATTACHED_BYTES)
@@ -76,7 +74,7 @@ final class EtcdService {
     history.finish(tx);
   }
 
-  /** Returns a handler that makes all of its changes in one revision, or none if it fails. */
+  /// Returns a handler that makes all of its changes in one revision, or none if it fails.
   private static <Q> BiFunction<Q, RocksTransaction, Status> changingKeys(
       BiFunction<KeyWriter, Q, Message> change) {
     return (request, tx) -> {

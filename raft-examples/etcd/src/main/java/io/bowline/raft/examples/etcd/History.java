@@ -16,11 +16,9 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
-/**
- * The store's revisions, as one query or command sees them. All changes of a command share one new
- * revision. Each event also holds its key's previous version, so the events serve both watches and
- * reads of old revisions.
- */
+/// The store's revisions, as one query or command sees them. All changes of a command share one new
+/// revision. Each event also holds its key's previous version, so the events serve both watches and
+/// reads of old revisions.
 final class History {
   static final Table<Long, WatchResponse> EVENTS =
       Table.of("history", KeyCodec.int64(), ProtobufCodec.of(WatchResponse.parser()));
@@ -30,13 +28,13 @@ final class History {
 
   private static final int PAGE_BYTES = 1 << 20;
 
-  /** Bounds a compaction's transaction. The next compaction deletes the rest. */
+  /// Bounds a compaction's transaction. The next compaction deletes the rest.
   private static final int MAX_REVISIONS_PER_COMPACTION = 100_000;
 
-  /** The oldest revision that can be read, or -1 before the first compaction. */
+  /// The oldest revision that can be read, or -1 before the first compaction.
   final long compacted;
 
-  /** The revision of this command's changes. */
+  /// The revision of this command's changes.
   final long newRevision;
 
   private final RocksView view;
@@ -48,7 +46,7 @@ final class History {
     newRevision = view.get(MARKS, CURRENT).orElse(1L) + 1;
   }
 
-  /** Returns the latest revision, which is the new one once the command has changed a key. */
+  /// Returns the latest revision, which is the new one once the command has changed a key.
   long current() {
     return newEvents.getEventsCount() > 0 ? newRevision : newRevision - 1;
   }
@@ -62,13 +60,11 @@ final class History {
     EtcdError.FUTURE_REVISION.throwIf(revision > current());
   }
 
-  /**
-   * Returns, in order, for the selected keys that have changed since a revision, their version at
-   * that revision. The first later event of a key holds it. Its number is zero if the key did not
-   * exist.
-   *
-   * @param retained reduces a version to the part that the caller needs
-   */
+  /// Returns, in order, for the selected keys that have changed since a revision, their version at
+  /// that revision. The first later event of a key holds it. Its number is zero if the key did not
+  /// exist.
+  ///
+  /// @param retained reduces a version to the part that the caller needs
   Map<String, KeyValue> replacedSince(
       long revision, Predicate<String> isSelected, UnaryOperator<KeyValue> retained) {
     Map<String, KeyValue> versions = new TreeMap<>();
@@ -83,7 +79,7 @@ final class History {
     return versions;
   }
 
-  /** Returns about 1 MiB of events, in whole revisions. The header names the last revision. */
+  /// Returns about 1 MiB of events, in whole revisions. The header names the last revision.
   WatchResponse changes(long from) {
     var page = WatchResponse.newBuilder().setCompactRevision(compacted).setHeader(header());
     var revisions = view.scan(EVENTS.range().from(Math.max(from, compacted))).iterator();
@@ -101,7 +97,7 @@ final class History {
     newEvents.addEvents(event);
   }
 
-  /** Ends the command. If it changed a key, this stores the revision and wakes the watches. */
+  /// Ends the command. If it changed a key, this stores the revision and wakes the watches.
   void finish(RocksTransaction tx) {
     if (current() == newRevision) {
       tx.put(MARKS, CURRENT, newRevision);

@@ -4,15 +4,13 @@ import com.google.protobuf.ByteString;
 import io.etcd.jetcd.api.KeyValue;
 import java.nio.charset.StandardCharsets;
 
-/**
- * The keys from {@code start} up to, but excluding, {@code end}. The store holds a key as a string
- * with one character for each byte, which preserves the order.
- */
+/// The keys from `start` up to, but excluding, `end`. The store holds a key as a string with one
+/// character for each byte, which preserves the order.
 record KeyRange(String start, String end) {
-  /** Sorts after every key, because no byte maps to this character. */
+  /// Sorts after every key, because no byte maps to this character.
   private static final String AFTER_ALL_KEYS = "\uffff";
 
-  /** In etcd, an empty end selects one key, and a zero byte selects all later keys too. */
+  /// In etcd, an empty end selects one key, and a zero byte selects all later keys too.
   static KeyRange of(ByteString key, ByteString rangeEnd) {
     String start = text(key);
     return switch (text(rangeEnd)) {

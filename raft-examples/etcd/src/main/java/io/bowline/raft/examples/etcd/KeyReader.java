@@ -17,9 +17,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
-/** Reads keys, at the current revision or an old one, for one query or command. */
+/// Reads keys, at the current revision or an old one, for one query or command.
 final class KeyReader {
-  /** The current version of each key. */
+  /// The current version of each key.
   static final Table<String, KeyValue> KEYS =
       Table.of("keys", KeyCodec.utf8(), ProtobufCodec.of(KeyValue.parser()));
 
@@ -37,7 +37,7 @@ final class KeyReader {
     this.limit = limit;
   }
 
-  /** Returns the current version of a key. All fields of a missing key are zero. */
+  /// Returns the current version of a key. All fields of a missing key are zero.
   KeyValue get(String key) {
     return view.get(KEYS, key).orElse(KeyValue.getDefaultInstance());
   }
@@ -76,10 +76,8 @@ final class KeyReader {
         .build();
   }
 
-  /**
-   * Returns the keys of a revision in order. Keys that have changed since then lack their values,
-   * because they are all held in memory, and a request may need the values of only a few.
-   */
+  /// Returns the keys of a revision in order. Keys that have changed since then lack their values,
+  /// because they are all held in memory, and a request may need the values of only a few.
   private Iterator<KeyValue> keysAt(long revision, KeyRange range) {
     SizeLimit memory = new SizeLimit();
     var changed =

@@ -15,7 +15,7 @@ import io.etcd.jetcd.api.RequestOp;
 import io.etcd.jetcd.api.TxnRequest;
 import io.etcd.jetcd.api.TxnResponse;
 
-/** Changes keys for one command, whose request has passed {@link RequestValidator}. */
+/// Changes keys for one command, whose request has passed [RequestValidator].
 final class KeyWriter {
   private final RocksTransaction tx;
   private final History history;
@@ -80,7 +80,7 @@ final class KeyWriter {
     return response.setHeader(history.header()).build();
   }
 
-  /** Deletes a lease and its keys. */
+  /// Deletes a lease and its keys.
   LeaseRevokeResponse revoke(long id) {
     Leases.attachedKeys(id, tx).forEach(key -> deleteKey(reader.get(key)));
     Leases.remove(id, tx);

@@ -7,9 +7,9 @@ import io.grpc.ServerCallHandler;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 
-/** Handles a call's requests one at a time, and only while the client reads the responses. */
+/// Handles a call's requests one at a time, and only while the client reads the responses.
 abstract class RequestStream<Q, A> extends ServerCall.Listener<Q> {
-  /** Computes a response, and may block. */
+  /// Computes a response, and may block.
   interface Handler<Q, A> {
     A apply(Q request) throws InterruptedException;
   }
@@ -23,7 +23,7 @@ abstract class RequestStream<Q, A> extends ServerCall.Listener<Q> {
     call.sendHeaders(new Metadata());
   }
 
-  /** Sends one response for each request. */
+  /// Sends one response for each request.
   static <Q, A> ServerCallHandler<Q, A> answering(Handler<Q, A> handler) {
     return (serverCall, _) ->
         new RequestStream<>(serverCall) {

@@ -18,17 +18,15 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
 
-/**
- * Makes the checks that need no state, before a request reaches the group. They run in etcd's
- * order, so that a request with two mistakes gets the same error.
- */
+/// Makes the checks that need no state, before a request reaches the group. They run in etcd's
+/// order, so that a request with two mistakes gets the same error.
 final class RequestValidator {
   // The defaults of etcd's --max-txn-ops and --max-request-bytes, and its longest lease.
   private static final int MAX_OPERATIONS = 128;
   private static final int MAX_WRITE_BYTES = 1536 << 10;
   private static final long MAX_TTL_SECONDS = 9_000_000_000L;
 
-  /** Matches the full names of the fields that the store does not implement. */
+  /// Matches the full names of the fields that the store does not implement.
   private static final Pattern UNSUPPORTED_FIELD =
       Pattern.compile(
           ".*\\.((sort|min|max|ignore)_.*|physical|filters|keys|request_txn"
@@ -36,7 +34,7 @@ final class RequestValidator {
 
   private RequestValidator() {}
 
-  /** Throws etcd's error for an invalid request, or UNIMPLEMENTED for an unsupported one. */
+  /// Throws etcd's error for an invalid request, or UNIMPLEMENTED for an unsupported one.
   static void validate(Object request) {
     requireSupportedFields(request);
     if (request instanceof RangeRequest range) {
@@ -57,7 +55,7 @@ final class RequestValidator {
     }
   }
 
-  /** Also refuses the fields and constants of newer clients, which protobuf would ignore. */
+  /// Also refuses the fields and constants of newer clients, which protobuf would ignore.
   private static void requireSupportedFields(Object value) {
     if (value instanceof Message message) {
       unimplementedIf(!message.getUnknownFields().asMap().isEmpty(), "an option of this request");
@@ -73,7 +71,7 @@ final class RequestValidator {
     }
   }
 
-  /** Checks both branches, although only one of them will run. */
+  /// Checks both branches, although only one of them will run.
   private static void checkTxn(TxnRequest txn) {
     for (int count : List.of(txn.getCompareCount(), txn.getSuccessCount(), txn.getFailureCount())) {
       EtcdError.TOO_MANY_OPERATIONS.throwIf(count > MAX_OPERATIONS);
@@ -103,7 +101,7 @@ final class RequestValidator {
     unimplementedIf(operation.getRequestRange().getRevision() != 0, "a revision in a txn");
   }
 
-  /** {@link History} relies on this check: a revision has at most one event for a key. */
+  /// [History] relies on this check: a revision has at most one event for a key.
   private static void checkEachKeyChangesOnce(List<RequestOp> branch) {
     Set<String> putKeys = new HashSet<>();
     List<KeyRange> deleted = new ArrayList<>();

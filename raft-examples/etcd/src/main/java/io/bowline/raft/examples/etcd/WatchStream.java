@@ -21,16 +21,14 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 
-/**
- * Serves the watches of one gRPC stream from the local replica. It reads the history from the
- * position of the slowest watch, and only while the client keeps up, so it queues no events.
- *
- * <p>Called by gRPC's threads and by the node's callbacks. This object's lock guards all state.
- */
+/// Serves the watches of one gRPC stream from the local replica. It reads the history from the
+/// position of the slowest watch, and only while the client keeps up, so it queues no events.
+///
+/// Called by gRPC's threads and by the node's callbacks. This object's lock guards all state.
 final class WatchStream extends RequestStream<WatchRequest, WatchResponse> {
   private static final int MAX_WATCHES = 1024;
 
-  /** The ID in a response that is for all watches, or for one that was refused. */
+  /// The ID in a response that is for all watches, or for one that was refused.
   private static final long NO_WATCH_ID = -1;
 
   // A watch that asked for progress gets it after this wait without a change, and at each multiple
@@ -42,7 +40,7 @@ final class WatchStream extends RequestStream<WatchRequest, WatchResponse> {
     final WatchCreateRequest request;
     final KeyRange range;
 
-    /** The first revision that has not been delivered. */
+    /// The first revision that has not been delivered.
     long position;
 
     Watch(WatchCreateRequest request, KeyRange range, long position) {
@@ -100,7 +98,7 @@ final class WatchStream extends RequestStream<WatchRequest, WatchResponse> {
     }
   }
 
-  /** Replaces the pending read with one that covers all watches. */
+  /// Replaces the pending read with one that covers all watches.
   private synchronized void restartRead() {
     pendingRead.cancel(false);
     OptionalLong slowest = positions().min();

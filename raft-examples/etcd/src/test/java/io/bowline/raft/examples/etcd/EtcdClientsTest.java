@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs three nodes in one process, and uses them with etcdctl and with gRPC's stubs. */
+/// Runs three nodes in one process, and uses them with etcdctl and with gRPC's stubs.
 @Tag("slow")
 @Timeout(120)
 class EtcdClientsTest {
@@ -252,7 +252,7 @@ class EtcdClientsTest {
     assertThatThrownBy(call).hasMessageContaining(reason);
   }
 
-  /** Returns the output as one line. */
+  /// Returns the output as one line.
   private static String etcdctl(String arguments) throws Exception {
     return programs.run(command(arguments), "").output().strip().replaceAll("\\s+", " ");
   }

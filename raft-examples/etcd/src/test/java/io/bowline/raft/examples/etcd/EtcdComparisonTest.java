@@ -41,10 +41,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Sends the same random requests to the example and to a real etcd. The example must give etcd's
- * answer, or {@code UNIMPLEMENTED}. {@code -Dseed=N} chooses other requests.
- */
+/// Sends the same random requests to the example and to a real etcd. The example must give etcd's
+/// answer, or `UNIMPLEMENTED`. `-Dseed=N` chooses other requests.
 @Tag("long")
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class EtcdComparisonTest {
@@ -53,14 +51,14 @@ class EtcdComparisonTest {
   private static final int REQUESTS_PER_ROUND = 50;
   private static final Duration MINUTE = Duration.ofMinutes(1);
 
-  /** How long the watches must agree, because etcd sends past events only every 100 ms. */
+  /// How long the watches must agree, because etcd sends past events only every 100 ms.
   private static final Duration CATCH_UP_TIME = Duration.ofMillis(300);
 
   private final Random random = new Random(SEED);
   private final RandomRequests requests = new RandomRequests(random);
   private final List<ManagedChannel> channels = new ArrayList<>();
 
-  /** How often each error, or "OK", was the answer. */
+  /// How often each error, or "OK", was the answer.
   private final Map<String, Integer> answers = new TreeMap<>();
 
   private Programs programs;
@@ -102,7 +100,7 @@ class EtcdComparisonTest {
         .contains("duplicate key", "key not found", "has been compacted", "lease not found");
   }
 
-  /** Opens some watches, sends requests, and compares what the watches have received. */
+  /// Opens some watches, sends requests, and compares what the watches have received.
   private void compareRound() {
     try (WatchRecorder ours = new WatchRecorder(example, compacted);
         WatchRecorder theirs = new WatchRecorder(etcd, compacted)) {
@@ -151,7 +149,7 @@ class EtcdComparisonTest {
     }
   }
 
-  /** Makes etcd use the ID that the example chose. */
+  /// Makes etcd use the ID that the example chose.
   private void grant(long ttl) {
     var method = LeaseGrpc.getLeaseGrantMethod();
     var request = LeaseGrantRequest.newBuilder().setTTL(ttl);
@@ -192,7 +190,7 @@ class EtcdComparisonTest {
     return ours;
   }
 
-  /** Returns the comparable part of the response, or the error as text. */
+  /// Returns the comparable part of the response, or the error as text.
   private static <Q> Object call(
       ManagedChannel store, MethodDescriptor<Q, ? extends Message> method, Q request) {
     CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(MINUTE);
@@ -203,7 +201,7 @@ class EtcdComparisonTest {
     }
   }
 
-  /** Removes the IDs and the term from every header, and the exact time that a lease has left. */
+  /// Removes the IDs and the term from every header, and the exact time that a lease has left.
   private static Message comparable(Message message) {
     if (message instanceof ResponseHeader header) {
       return ResponseHeader.newBuilder().setRevision(header.getRevision()).build();

@@ -88,7 +88,7 @@ class EtcdServiceSimTest {
     };
   }
 
-  /** A client that lists the oldest revision, and then watches, must arrive at the current keys. */
+  /// A client that lists the oldest revision, and then watches, must arrive at the current keys.
   private static Void requireHistoryExplainsKeys(RocksView view) {
     long oldest = Math.max(1, new History(view).compacted);
     var keys = new TreeMap<String, KeyValue>();

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs Kubernetes' API server on three store processes. Everything stays on loopback. */
+/// Runs Kubernetes' API server on three store processes. Everything stays on loopback.
 @Tag("long")
 class KubernetesTest {
   private static final String CONFIG_MAPS = "/api/v1/namespaces/default/configmaps";
@@ -190,7 +190,7 @@ class KubernetesTest {
     return kubectl(yaml, "create", "--dry-run=server", "--validate=strict", "-f", "-");
   }
 
-  /** Returns the names that the API server acknowledged. Others may or may not be stored. */
+  /// Returns the names that the API server acknowledged. Others may or may not be stored.
   private static List<String> createConfigMaps(int first) throws Exception {
     String yaml =
         IntStream.range(first, first + BATCH)

@@ -17,12 +17,12 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Runs the store and its clients as processes on loopback, and kills them all when closed. */
+/// Runs the store and its clients as processes on loopback, and kills them all when closed.
 final class Programs implements AutoCloseable {
-  /** The exit code of a program, and everything that it printed. */
+  /// The exit code of a program, and everything that it printed.
   record Result(int exitCode, String output) {}
 
-  /** The store uses six ports from here on, and another server may use the next two. */
+  /// The store uses six ports from here on, and another server may use the next two.
   final int firstPort = findFreePorts(8);
 
   private final Path directory;
@@ -32,7 +32,7 @@ final class Programs implements AutoCloseable {
     this.directory = directory;
   }
 
-  /** Finds a program in the directory that a property names, or on the PATH, or skips the test. */
+  /// Finds a program in the directory that a property names, or on the PATH, or skips the test.
   static String find(String name, String property) {
     String path = System.getProperty(property, System.getenv("PATH"));
     Optional<Path> program =
@@ -52,7 +52,7 @@ final class Programs implements AutoCloseable {
     return directory.resolve("data");
   }
 
-  /** Starts the given node, or all three in one process if none is given. */
+  /// Starts the given node, or all three in one process if none is given.
   Process startStore(String... node) throws IOException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
@@ -64,7 +64,7 @@ final class Programs implements AutoCloseable {
     return start("store" + String.join("", node), command);
   }
 
-  /** Starts a real etcd with one member, and returns its address. */
+  /// Starts a real etcd with one member, and returns its address.
   String startEtcd() throws IOException {
     String clients = "http://" + endpoint(7);
     String peers = "http://" + endpoint(8);
@@ -81,7 +81,7 @@ final class Programs implements AutoCloseable {
     return endpoint(7);
   }
 
-  /** Starts a program, whose output is appended to the log of that name. */
+  /// Starts a program, whose output is appended to the log of that name.
   Process start(String log, List<String> command) throws IOException {
     var builder = new ProcessBuilder(command).redirectErrorStream(true);
     builder.redirectOutput(
@@ -120,7 +120,7 @@ final class Programs implements AutoCloseable {
     started.forEach(Programs::kill);
   }
 
-  /** Stays below the ephemeral ports, so that no connection takes the port of a killed node. */
+  /// Stays below the ephemeral ports, so that no connection takes the port of a killed node.
   private static int findFreePorts(int count) {
     int first = ThreadLocalRandom.current().nextInt(20_000, 30_000);
     for (int port = first; port < first + count; port++) {

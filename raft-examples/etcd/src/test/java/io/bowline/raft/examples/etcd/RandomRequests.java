@@ -14,17 +14,17 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** Generates requests on a few keys, so that they often collide. Some of them are invalid. */
+/// Generates requests on a few keys, so that they often collide. Some of them are invalid.
 final class RandomRequests {
   private static final List<String> KEYS =
       List.of("\0", "a", "a\0", "a/1", "a/2", "a0", "b", "\177", "\200", "\377", "\377\377");
 
   private final Random random;
 
-  /** Every lease that was granted, including revoked ones. */
+  /// Every lease that was granted, including revoked ones.
   final List<Long> leases = new ArrayList<>();
 
-  /** The store's current revision. */
+  /// The store's current revision.
   long revision = 1;
 
   RandomRequests(Random random) {
@@ -113,14 +113,14 @@ final class RandomRequests {
     return oneOf(List.of(-1L, 0L, 1L, 3_600L, 7_200L, 9_000_000_000L, 9_000_000_001L));
   }
 
-  /** Returns one of the latest leases, or one that never existed. */
+  /// Returns one of the latest leases, or one that never existed.
   long lease() {
     return leases.isEmpty() || oneIn(10)
         ? oneOf(List.of(-7L, 0L, Long.MAX_VALUE))
         : oneOf(leases.subList(Math.max(0, leases.size() - 3), leases.size()));
   }
 
-  /** Returns a revision that is usually recent, and may be compacted or in the future. */
+  /// Returns a revision that is usually recent, and may be compacted or in the future.
   long revision() {
     return oneIn(10)
         ? oneOf(List.of(-1L, 0L, 1L, Long.MAX_VALUE))

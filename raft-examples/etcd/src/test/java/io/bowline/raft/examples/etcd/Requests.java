@@ -8,7 +8,7 @@ import io.etcd.jetcd.api.RequestOp;
 import io.etcd.jetcd.api.TxnRequest;
 import java.nio.charset.StandardCharsets;
 
-/** Builds etcd's requests from text, in which each character stands for one byte. */
+/// Builds etcd's requests from text, in which each character stands for one byte.
 final class Requests {
   private Requests() {}
 

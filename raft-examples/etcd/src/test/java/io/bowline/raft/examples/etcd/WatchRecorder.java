@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Records what each watch of a stream receives, however the events are divided into responses. */
+/// Records what each watch of a stream receives, however the events are divided into responses.
 final class WatchRecorder implements StreamObserver<WatchResponse>, AutoCloseable {
   private final long compacted;
   private final Map<Long, List<Object>> received = new TreeMap<>();
@@ -55,7 +55,7 @@ final class WatchRecorder implements StreamObserver<WatchResponse>, AutoCloseabl
     }
   }
 
-  /** A compaction in etcd 3.4 also discards the deletions of the revision that it keeps. */
+  /// A compaction in etcd 3.4 also discards the deletions of the revision that it keeps.
   private boolean isLostByEtcd(Event event) {
     return event.getType() == Event.EventType.DELETE && event.getKv().getModRevision() == compacted;
   }

@@ -9,7 +9,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** A number in memory. A command adds to it, and a query returns it. */
+/// A number in memory. A command adds to it, and a query returns it.
 final class Counter implements StateMachine<Long, Long>, Snapshottable {
   private long total;
 

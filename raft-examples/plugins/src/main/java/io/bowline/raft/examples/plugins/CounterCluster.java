@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/** Three counter nodes in child processes, and a client of their group. Not thread-safe. */
+/// Three counter nodes in child processes, and a client of their group. Not thread-safe.
 final class CounterCluster implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
@@ -22,7 +22,7 @@ final class CounterCluster implements AutoCloseable {
   private final StreamClientTransport transport = new StreamClientTransport(CounterNode.NETWORK);
   final RaftClient<Long, Long> client;
 
-  /** Bootstraps a group, with the nodes' data and logs in an empty directory. */
+  /// Bootstraps a group, with the nodes' data and logs in an empty directory.
   CounterCluster(Path directory) throws IOException, InterruptedException {
     this.directory = directory;
     List<String> addresses = freeAddresses(3);
@@ -44,7 +44,7 @@ final class CounterCluster implements AutoCloseable {
             .open();
   }
 
-  /** Returns distinct loopback addresses that are not in use. */
+  /// Returns distinct loopback addresses that are not in use.
   static List<String> freeAddresses(int count) throws IOException {
     List<Network.Listener> listeners = new ArrayList<>();
     try {
@@ -70,12 +70,12 @@ final class CounterCluster implements AutoCloseable {
     nodes.remove(node);
   }
 
-  /** Returns the nodes that have not been killed. */
+  /// Returns the nodes that have not been killed.
   List<NodeProcess> nodes() {
     return List.copyOf(nodes);
   }
 
-  /** Waits until a node is the leader. */
+  /// Waits until a node is the leader.
   NodeProcess leader() throws IOException, InterruptedException {
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (System.nanoTime() - deadline < 0) {
@@ -89,7 +89,7 @@ final class CounterCluster implements AutoCloseable {
     throw new IOException("no leader after " + TIMEOUT.toSeconds() + " s: see " + directory);
   }
 
-  /** Submits increments of 1. The future fails unless all of them commit. */
+  /// Submits increments of 1. The future fails unless all of them commit.
   CompletableFuture<?> increment(int count) {
     return CompletableFuture.allOf(
         Stream.generate(() -> client.submit(1L).thenApply(Outcome::orElseThrow))

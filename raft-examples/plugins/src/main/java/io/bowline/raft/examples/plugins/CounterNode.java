@@ -24,21 +24,17 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.file.Path;
 
-/**
- * One replica of the counter, with the example transport and storage.
- *
- * <p>The CLI needs gRPC, so the node takes these commands on its standard input instead. It answers
- * each with one line, and stops at the end of the input.
- *
- * <ul>
- *   <li>{@code leads}: whether this node is the leader.
- *   <li>{@code read}: the total, from a linearizable read on this replica.
- *   <li>{@code restored}: the index of the snapshot that it last restored, or 0.
- *   <li>{@code add ID ADDRESS}: on the leader, adds a node that was started with {@code join}.
- * </ul>
- */
+/// One replica of the counter, with the example transport and storage.
+///
+/// The CLI needs gRPC, so the node takes these commands on its standard input instead. It answers
+/// each with one line, and stops at the end of the input.
+///
+/// - `leads`: whether this node is the leader.
+/// - `read`: the total, from a linearizable read on this replica.
+/// - `restored`: the index of the snapshot that it last restored, or 0.
+/// - `add ID ADDRESS`: on the leader, adds a node that was started with `join`.
 public final class CounterNode implements RaftListener {
-  /** The byte streams of all nodes and clients. */
+  /// The byte streams of all nodes and clients.
   static final Network NETWORK = new TcpNetwork();
 
   static final ClusterId CLUSTER = ClusterId.of("plugins");
@@ -47,14 +43,14 @@ public final class CounterNode implements RaftListener {
   private static final String USAGE =
       "usage: CounterNode ID HOST:PORT DIRECTORY (ID=HOST:PORT,... | resume | join)";
 
-  /** Far below the default, so that a short run takes snapshots and compacts its log. */
+  /// Far below the default, so that a short run takes snapshots and compacts its log.
   private static final int SNAPSHOT_EVERY_LOG_BYTES = 16 << 10;
 
   private volatile long restoredIndex;
 
   private CounterNode() {}
 
-  /** Runs a node. The last argument lists the members at a group's first start. */
+  /// Runs a node. The last argument lists the members at a group's first start.
   public static void main(String[] args) throws IOException, RaftException {
     if (args.length != 4) {
       System.err.println(USAGE);

@@ -6,13 +6,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 
-/** Counts on three processes, kills the leader meanwhile, and checks the total. */
+/// Counts on three processes, kills the leader meanwhile, and checks the total.
 public final class Demo {
   private static final int INCREMENTS = 1_000;
 
   private Demo() {}
 
-  /** Runs the demo in a new directory under {@code target}, and throws if the total is wrong. */
+  /// Runs the demo in a new directory under `target`, and throws if the total is wrong.
   public static void main(String[] args) throws IOException, InterruptedException {
     Path target = Files.createDirectories(Path.of("target").toAbsolutePath());
     run(Files.createTempDirectory(target, "demo-"), System.out);

@@ -6,13 +6,11 @@ import java.io.IOException;
 import java.io.Writer;
 import java.nio.file.Path;
 
-/**
- * A {@link CounterNode} in a child JVM, which exits when its parent does. Not thread-safe.
- *
- * @param log the file that receives the node's log
- */
+/// A [CounterNode] in a child JVM, which exits when its parent does. Not thread-safe.
+///
+/// @param log the file that receives the node's log
 record NodeProcess(String id, String address, Process process, Path log) {
-  /** Starts a node. {@code start} is the last argument of {@link CounterNode}. */
+  /// Starts a node. `start` is the last argument of [CounterNode].
   static NodeProcess start(String id, String address, Path root, String start) throws IOException {
     Path log = root.resolve(id + ".log");
     Process process =
@@ -36,7 +34,7 @@ record NodeProcess(String id, String address, Process process, Path log) {
     return new NodeProcess(id, address, process, log);
   }
 
-  /** Sends a command, and waits for its answer. */
+  /// Sends a command, and waits for its answer.
   String ask(String command) throws IOException {
     String answer;
     try {
@@ -53,7 +51,7 @@ record NodeProcess(String id, String address, Process process, Path log) {
     return answer;
   }
 
-  /** Kills the process without a shutdown, and waits until it is gone. */
+  /// Kills the process without a shutdown, and waits until it is gone.
   void kill() {
     process.destroyForcibly().onExit().join();
   }

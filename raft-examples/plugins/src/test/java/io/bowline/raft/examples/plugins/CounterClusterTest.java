@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the example transport and storage together, on separate processes. */
+/// Runs the example transport and storage together, on separate processes.
 @Tag("slow")
 class CounterClusterTest {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks that the example uses only what any user of the library can use. */
+/// Checks that the example uses only what any user of the library can use.
 class PluginsArchitectureTest {
   private static final JavaClasses EXAMPLE = new ClassFileImporter().importPath("target/classes");
 
@@ -67,7 +67,7 @@ class PluginsArchitectureTest {
         .check(EXAMPLE);
   }
 
-  /** The transport's tests therefore show that {@link WireCodec} needs none of these. */
+  /// The transport's tests therefore show that [WireCodec] needs none of these.
   @ParameterizedTest
   @ValueSource(
       strings = {

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Runs {@link Bank} in three processes, until Ctrl-C. The next run continues with their data. */
+/// Runs [Bank] in three processes, until Ctrl-C. The next run continues with their data.
 final class BankDemo {
   private static final List<String> ADDRESSES =
       List.of("127.0.0.1:7201", "127.0.0.1:7202", "127.0.0.1:7203");

@@ -9,9 +9,9 @@ import io.bowline.raft.rocksdb.Table;
 import java.util.Map;
 import java.util.Optional;
 
-/** A file system namespace that maps paths to blobs stored elsewhere (docs/cookbook/README.md). */
+/// A file system namespace that maps paths to blobs stored elsewhere (docs/cookbook/README.md).
 class FileTree {
-  /** Stands for a blob if the path is a directory. No blob has this name, because of its space. */
+  /// Stands for a blob if the path is a directory. No blob has this name, because of its space.
   static final String DIRECTORY = "a directory";
 
   record Target(String path) {
@@ -41,10 +41,10 @@ class FileTree {
   static final CommandType<Target, String> REMOVE =
       Recipes.command("remove", Target.class, String.class);
 
-  /** Lists the entries whose paths have a prefix. */
+  /// Lists the entries whose paths have a prefix.
   static final QueryType<String, String> LIST = Recipes.query("list", String.class, String.class);
 
-  /** Blob names by absolute path. The root is the empty path and is not stored. */
+  /// Blob names by absolute path. The root is the empty path and is not stored.
   static final Table<String, String> BLOBS = Recipes.table("blobs", String.class);
 
   RocksService service() {
@@ -79,7 +79,7 @@ class FileTree {
     return "ok";
   }
 
-  /** The reply names the replaced blob, if any, so that the caller can delete it. */
+  /// The reply names the replaced blob, if any, so that the caller can delete it.
   private static String link(Link in, RocksTransaction tx) {
     String before = tx.get(BLOBS, in.path()).orElse(DIRECTORY);
     if (before.equals(DIRECTORY)) {
@@ -89,10 +89,9 @@ class FileTree {
     return "ok, was " + before;
   }
 
-  /**
-   * Moves a subtree in one command, so readers never see a partial move and concurrent moves cannot
-   * form a cycle. A subtree above the command's read or write limit is rejected, and stays whole.
-   */
+  /// Moves a subtree in one command, so readers never see a partial move and concurrent moves
+  /// cannot form a cycle. A subtree above the command's read or write limit is rejected, and stays
+  /// whole.
   private static String move(Move in, RocksTransaction tx) {
     String blob = tx.get(BLOBS, in.from()).orElse(null);
     if (blob == null || in.to().startsWith(in.from() + "/")) {

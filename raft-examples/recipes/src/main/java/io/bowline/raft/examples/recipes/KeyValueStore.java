@@ -7,9 +7,9 @@ import io.bowline.raft.rocksdb.RocksTransaction;
 import io.bowline.raft.rocksdb.Table;
 import java.util.Objects;
 
-/** A key-value store with compare-and-set and watches (docs/cookbook/README.md). */
+/// A key-value store with compare-and-set and watches (docs/cookbook/README.md).
 class KeyValueStore {
-  /** Writes the text, or deletes the key if it is empty, provided that the key has the revision. */
+  /// Writes the text, or deletes the key if it is empty, provided that the key has the revision.
   record Cas(String key, long revision, String text) {
     Cas {
       Recipes.requireNames(key);
@@ -17,19 +17,19 @@ class KeyValueStore {
     }
   }
 
-  /** Whether the command took effect, and the key's revision after it. */
+  /// Whether the command took effect, and the key's revision after it.
   record Result(boolean swapped, long revision) {}
 
   record Since(String key, long revision) {}
 
-  /** A text and the revision at which it was written. An absent key has revision 0. */
+  /// A text and the revision at which it was written. An absent key has revision 0.
   record Value(long revision, String text) {}
 
   static final Value ABSENT = new Value(0, "");
 
   static final CommandType<Cas, Result> CAS = Recipes.command("cas", Cas.class, Result.class);
 
-  /** A watch waits until the key has another revision than the caller saw. */
+  /// A watch waits until the key has another revision than the caller saw.
   static final QueryType<Since, Value> GET =
       Recipes.query("get", Since.class, Value.class)
           .waitingOn(Since::key, (since, value) -> value.revision() != since.revision());
@@ -58,7 +58,7 @@ class KeyValueStore {
     return new Result(true, revision);
   }
 
-  /** Compares revisions, because a value can change and change back. */
+  /// Compares revisions, because a value can change and change back.
   boolean matches(long expected, long current) {
     return expected == current;
   }

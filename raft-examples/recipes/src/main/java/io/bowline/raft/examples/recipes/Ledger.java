@@ -8,12 +8,12 @@ import io.bowline.raft.rocksdb.RocksView;
 import io.bowline.raft.rocksdb.Table;
 import java.util.Map;
 
-/** A double-entry ledger whose balances always sum to zero (docs/cookbook/README.md). */
+/// A double-entry ledger whose balances always sum to zero (docs/cookbook/README.md).
 class Ledger {
-  /** The source of deposits and target of withdrawals. Only this account may be negative. */
+  /// The source of deposits and target of withdrawals. Only this account may be negative.
   static final String WORLD = "world";
 
-  /** Limits an amount and the money in circulation, so that no balance overflows. */
+  /// Limits an amount and the money in circulation, so that no balance overflows.
   private static final long MAX_CENTS = 1_000_000_000_000_000L;
 
   record Transfer(String from, String to, long cents) {
@@ -25,13 +25,13 @@ class Ledger {
     }
   }
 
-  /** Replies with the number of the booking, or 0 if the payer's balance is too low. */
+  /// Replies with the number of the booking, or 0 if the payer's balance is too low.
   static final CommandType<Transfer, Long> TRANSFER =
       Recipes.command("transfer", Transfer.class, Long.class);
 
   static final QueryType<String, Long> BALANCE = Recipes.query("balance", String.class, Long.class);
 
-  /** Adds the balances of the accounts with a prefix. */
+  /// Adds the balances of the accounts with a prefix.
   static final QueryType<String, Long> SUM = Recipes.query("sum", String.class, Long.class);
 
   static final Table<String, Long> CENTS = Recipes.table("cents", Long.class);
@@ -44,7 +44,7 @@ class Ledger {
         .scan(SUM, Ledger::sum);
   }
 
-  /** Debits and credits in one command, so no replica, snapshot or read sees half a transfer. */
+  /// Debits and credits in one command, so no replica, snapshot or read sees half a transfer.
   long transfer(Transfer in, RocksTransaction tx) {
     long left = tx.merge(CENTS, in.from(), -in.cents(), Long::sum);
     if (left < (in.from().equals(WORLD) ? -MAX_CENTS : 0)) {

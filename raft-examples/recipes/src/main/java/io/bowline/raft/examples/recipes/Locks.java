@@ -9,9 +9,9 @@ import io.bowline.raft.rocksdb.Table;
 import io.bowline.raft.rocksdb.TimerTable;
 import java.time.Duration;
 
-/** Fair, expiring locks with fencing tokens, also for leader election (docs/cookbook/README.md). */
+/// Fair, expiring locks with fencing tokens, also for leader election (docs/cookbook/README.md).
 class Locks {
-  /** Takes or renews a lock. If another owner holds it, waits in line for {@code waitMillis}. */
+  /// Takes or renews a lock. If another owner holds it, waits in line for `waitMillis`.
   record Acquire(String lock, String owner, long leaseMillis, long waitMillis) {
     Acquire {
       Recipes.requireNames(lock, owner);
@@ -30,14 +30,14 @@ class Locks {
 
   static final Hold FREE = new Hold("", 0);
 
-  /** Replies with the lock's holder, which may be another owner. */
+  /// Replies with the lock's holder, which may be another owner.
   static final CommandType<Acquire, Hold> ACQUIRE =
       Recipes.command("acquire", Acquire.class, Hold.class);
 
   static final CommandType<Release, Boolean> RELEASE =
       Recipes.command("release", Release.class, Boolean.class);
 
-  /** A watch waits until the lock has been handed to the owner. */
+  /// A watch waits until the lock has been handed to the owner.
   static final QueryType<Claim, Hold> HOLDER =
       Recipes.query("holder", Claim.class, Hold.class)
           .waitingOn(
@@ -69,10 +69,8 @@ class Locks {
     return hold.equals(FREE) ? handOver(in.lock(), tx) : hold;
   }
 
-  /**
-   * Releases a lock if the fencing token matches. Matching by owner instead would let a delayed
-   * request release a lock that the same owner has since acquired again.
-   */
+  /// Releases a lock if the fencing token matches. Matching by owner instead would let a delayed
+  /// request release a lock that the same owner has since acquired again.
   private boolean release(Release in, RocksTransaction tx) {
     boolean held = tx.get(HOLDS, in.lock()).filter(hold -> hold.token() == in.token()).isPresent();
     if (held) {
@@ -81,7 +79,7 @@ class Locks {
     return held;
   }
 
-  /** Gives the lock to the first waiter, or else frees it. */
+  /// Gives the lock to the first waiter, or else frees it.
   private Hold handOver(String lock, RocksTransaction tx) {
     tx.delete(HOLDS, lock);
     LEASES.remove(tx, lock);
@@ -95,7 +93,7 @@ class Locks {
     return hold;
   }
 
-  /** All locks share one counter, so tokens keep rising although a free lock stores nothing. */
+  /// All locks share one counter, so tokens keep rising although a free lock stores nothing.
   long nextToken(RocksTransaction tx) {
     return Recipes.nextUnique(tx, "token");
   }

@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 
-/** A partitioned message queue with consumer groups (docs/cookbook/README.md). */
+/// A partitioned message queue with consumer groups (docs/cookbook/README.md).
 class MessageQueue {
   static final int PARTITIONS = 4;
   static final int MAX_MESSAGES = 10_000;
@@ -40,7 +40,7 @@ class MessageQueue {
     }
   }
 
-  /** A consumer group, with the offset from which it has processed nothing in each partition. */
+  /// A consumer group, with the offset from which it has processed nothing in each partition.
   record Group(TreeSet<String> consumers, ArrayList<Long> offsets) {
     boolean owns(String consumer, int partition) {
       return consumers.contains(consumer)
@@ -58,12 +58,12 @@ class MessageQueue {
   static final CommandType<Commit, String> COMMIT =
       Recipes.command("commit", Commit.class, String.class);
 
-  /** Returns the next message of each partition that the consumer owns, without consuming it. */
+  /// Returns the next message of each partition that the consumer owns, without consuming it.
   static final QueryType<Member, String> POLL = Recipes.query("poll", Member.class, String.class);
 
   static final Table<String, Group> GROUPS = Recipes.table("groups", Group.class);
 
-  /** The messages of each partition, by offset. */
+  /// The messages of each partition, by offset.
   static final List<Table<Long, String>> MESSAGES =
       IntStream.range(0, PARTITIONS)
           .mapToObj(number -> Table.of("messages-" + number, KeyCodec.int64(), Codec.utf8()))
@@ -80,7 +80,7 @@ class MessageQueue {
         .lookup(POLL, MessageQueue::poll);
   }
 
-  /** A String's hash code is the same in every JVM. That of an enum or an array is not. */
+  /// A String's hash code is the same in every JVM. That of an enum or an array is not.
   private static String send(Send in, RocksTransaction tx) {
     int partition = Math.floorMod(in.key().hashCode(), PARTITIONS);
     long end = Recipes.current(tx, "sent " + partition);
@@ -98,7 +98,7 @@ class MessageQueue {
     return "sent " + partition + " " + offset;
   }
 
-  /** Returns the consumer group. A new one starts at or before the oldest stored message. */
+  /// Returns the consumer group. A new one starts at or before the oldest stored message.
   private static Group group(RocksView view, String name) {
     Group empty = new Group(new TreeSet<>(), new ArrayList<>());
     for (int partition = 0; partition < PARTITIONS; partition++) {
@@ -145,7 +145,7 @@ class MessageQueue {
         .allMatch(row -> row.getValue().offsets().get(in.partition()) > in.offset());
   }
 
-  /** Returns the consumer group's first unprocessed message in the partition. */
+  /// Returns the consumer group's first unprocessed message in the partition.
   private static Optional<Map.Entry<Long, String>> next(
       RocksView view, Group group, int partition) {
     long from = group.offsets().get(partition);

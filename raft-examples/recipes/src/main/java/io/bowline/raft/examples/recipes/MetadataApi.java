@@ -9,10 +9,8 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The commands and queries of {@link MetadataService}. The constructors validate, so the leader
- * refuses a malformed request before it reaches the log.
- */
+/// The commands and queries of [MetadataService]. The constructors validate, so the leader refuses
+/// a malformed request before it reaches the log.
 public final class MetadataApi {
   public static final int MAX_KEY_LENGTH = 1_024;
   public static final int MAX_KEY_DEPTH = 16;
@@ -27,12 +25,10 @@ public final class MetadataApi {
   })
   public sealed interface Command {}
 
-  /**
-   * Sets a key.
-   *
-   * @param ttlMillis deletes the key after this time, unless it is set again; null for no limit
-   * @param ifRevision the revision that the key must have, where 0 means absent; null for any
-   */
+  /// Sets a key.
+  ///
+  /// @param ttlMillis deletes the key after this time, unless it is set again; null for no limit
+  /// @param ifRevision the revision that the key must have, where 0 means absent; null for any
   public record Put(String key, String value, @Nullable Long ttlMillis, @Nullable Long ifRevision)
       implements Command {
     public Put {
@@ -52,26 +48,26 @@ public final class MetadataApi {
     }
   }
 
-  /** Records that the changes up to a revision have been published. Only members may send it. */
+  /// Records that the changes up to a revision have been published. Only members may send it.
   public record Published(long revision) implements Command {}
 
   public record Tick() implements Command {}
 
   public enum Status {
     OK,
-    /** The key has another revision than the command needs, or is absent. */
+    /// The key has another revision than the command needs, or is absent.
     CONFLICT,
-    /** Too many changes are not published yet. */
+    /// Too many changes are not published yet.
     BACKLOG_FULL
   }
 
-  /** After {@code CONFLICT}, the revision is the key's. Otherwise it is the store's. */
+  /// After `CONFLICT`, the revision is the key's. Otherwise it is the store's.
   public record Result(Status status, long revision) {}
 
-  /** A key as of a revision. The value is null if the key is absent. */
+  /// A key as of a revision. The value is null if the key is absent.
   public record Version(long revision, String key, @Nullable String value) {}
 
-  /** Selects the keys under a directory, such as "jobs/", or all keys for "". */
+  /// Selects the keys under a directory, such as "jobs/", or all keys for "".
   public record Since(String directory, long revision) {
     public Since {
       requireKey(directory);
@@ -80,35 +76,33 @@ public final class MetadataApi {
       }
     }
 
-    /** Returns the request that continues after a reply. Pass this method to {@code follow}. */
+    /// Returns the request that continues after a reply. Pass this method to `follow`.
     public Since after(Changes reply) {
       return new Since(directory, reply.revision());
     }
   }
 
-  /**
-   * A page of changes in revision order.
-   *
-   * @param revision the revision to pass to the next query
-   * @param forgotten whether changes were discarded, so that the caller must list the keys again
-   */
+  /// A page of changes in revision order.
+  ///
+  /// @param revision the revision to pass to the next query
+  /// @param forgotten whether changes were discarded, so that the caller must list the keys again
   public record Changes(List<Version> events, long revision, boolean forgotten) {}
 
-  /** Selects the keys that start with a prefix and follow the key {@code after}, if given. */
+  /// Selects the keys that start with a prefix and follow the key `after`, if given.
   public record Page(String prefix, @Nullable String after) {
     public Page {
       requireKey(prefix);
     }
   }
 
-  /** A page of keys as of a revision. To see every later change, watch from the first page's. */
+  /// A page of keys as of a revision. To see every later change, watch from the first page's.
   public record Listing(List<Version> keys, long revision) {}
 
   public static final Codec<Command> COMMANDS = json(Command.class);
   public static final Codec<Result> RESULTS = json(Result.class);
   public static final Codec<Version> VERSIONS = json(Version.class);
 
-  /** Returns a key's current version, which has revision 0 if the key is absent. */
+  /// Returns a key's current version, which has revision 0 if the key is absent.
   public static final QueryType<String, Version> GET = QueryType.of("get", Codec.utf8(), VERSIONS);
 
   public static final QueryType<Page, Listing> LIST =
@@ -119,7 +113,7 @@ public final class MetadataApi {
           .waitingOn(
               Since::directory, (_, reply) -> reply.forgotten() || !reply.events().isEmpty());
 
-  /** Returns the last published revision, and ignores its request. */
+  /// Returns the last published revision, and ignores its request.
   public static final QueryType<String, Long> PUBLISHED =
       QueryType.of("published", Codec.utf8(), Codec.int64());
 
@@ -135,7 +129,7 @@ public final class MetadataApi {
     requireUnicode("the key", key);
   }
 
-  /** The tables store UTF-8, which cannot represent half of a surrogate pair. */
+  /// The tables store UTF-8, which cannot represent half of a surrogate pair.
   private static void requireUnicode(String what, String text) {
     for (int at = 0; at < text.length(); ) {
       int next = text.codePointAt(at);

@@ -23,11 +23,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** Runs {@link MetadataService} on three nodes, and stops the leader while a TTL is pending. */
+/// Runs [MetadataService] on three nodes, and stops the leader while a TTL is pending.
 final class MetadataDemo {
   private static final long HISTORY_SIZE = 1_000_000;
 
-  /** Stands in for a message broker. */
+  /// Stands in for a message broker.
   private static final class Broker implements MetadataPublisher.Sink {
     final BlockingQueue<Version> received = new LinkedBlockingQueue<>(100);
     private long highestToken;

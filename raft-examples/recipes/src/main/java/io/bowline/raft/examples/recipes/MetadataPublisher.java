@@ -13,14 +13,12 @@ import io.bowline.raft.model.ReadMode;
 import java.time.Duration;
 import java.util.List;
 
-/** Sends every change of a {@link MetadataService} to another system, from the leader only. */
+/// Sends every change of a [MetadataService] to another system, from the leader only.
 public record MetadataPublisher(Sink sink) implements LeaderTask.Body<Command, Result> {
-  /** The other system, such as a message broker. */
+  /// The other system, such as a message broker.
   public interface Sink {
-    /**
-     * Stores changes. It must throw if it has seen a higher token. It must also skip the revisions
-     * that it has, because a new leader repeats the changes that its predecessor had not recorded.
-     */
+    /// Stores changes. It must throw if it has seen a higher token. It must also skip the revisions
+    /// that it has, because a new leader repeats the changes that its predecessor had not recorded.
     void publish(List<Version> changes, long fencingToken) throws Exception;
   }
 

@@ -32,19 +32,17 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A key-value store in RocksDB with TTLs, watches on directories, and a history of changes that
- * also serves as the outbox of {@link MetadataPublisher} (docs/cookbook/README.md).
- */
+/// A key-value store in RocksDB with TTLs, watches on directories, and a history of changes that
+/// also serves as the outbox of [MetadataPublisher] (docs/cookbook/README.md).
 public class MetadataService implements TimedRocksApplication<Command, Result> {
   private static final int PAGE_SIZE = 100;
 
-  /** Bounds the expiries and the discarded changes of one command. */
+  /// Bounds the expiries and the discarded changes of one command.
   private static final int MAX_DELETES = 1_000;
 
   private record IndexKey(String directory, long revision) {}
 
-  /** Every replica stores each version twice, so this format is cheaper and shorter than JSON. */
+  /// Every replica stores each version twice, so this format is cheaper and shorter than JSON.
   private static final Codec<Version> STORED_VERSIONS =
       Codec.of(MetadataService::encode, MetadataService::decode);
 
@@ -54,9 +52,7 @@ public class MetadataService implements TimedRocksApplication<Command, Result> {
   private static final Table<Long, Version> HISTORY =
       Table.of("history", KeyCodec.int64(), STORED_VERSIONS);
 
-  /**
-   * Lists each change under every directory of its key except "", so a watch reads only its own.
-   */
+  /// Lists each change under every directory of its key except "", so a watch reads only its own.
   private static final Table<IndexKey, Long> INDEX =
       Table.of(
           "index",
@@ -68,10 +64,8 @@ public class MetadataService implements TimedRocksApplication<Command, Result> {
               KeyCodec.int64()),
           Codec.int64());
 
-  /**
-   * Invariant: {@code forgotten <= published <= latest}. The history has the revisions after
-   * forgotten, except those that a restore has skipped.
-   */
+  /// Invariant: `forgotten <= published <= latest`. The history has the revisions after forgotten,
+  /// except those that a restore has skipped.
   private static final Table<String, Long> MARKS =
       Table.of("marks", KeyCodec.utf8(), Codec.int64());
 
@@ -81,10 +75,8 @@ public class MetadataService implements TimedRocksApplication<Command, Result> {
 
   private final long historySize;
 
-  /**
-   * @param historySize how many changes to keep, and how many may be unpublished. It affects {@code
-   *     apply}, so it must be the same on every replica
-   */
+  /// @param historySize how many changes to keep, and how many may be unpublished. It affects
+  ///   `apply`, so it must be the same on every replica
   public MetadataService(long historySize) {
     this.historySize = historySize;
   }
@@ -122,7 +114,7 @@ public class MetadataService implements TimedRocksApplication<Command, Result> {
     return new Result(Status.OK, change(tx, put.key(), put.value()));
   }
 
-  /** Sets or deletes a key, records the change and wakes its watchers. Returns the revision. */
+  /// Sets or deletes a key, records the change and wakes its watchers. Returns the revision.
   private long change(RocksTransaction tx, String key, @Nullable String value) {
     long revision = Recipes.after(mark(tx, LATEST), tx);
     Version version = new Version(revision, key, value);
@@ -138,7 +130,7 @@ public class MetadataService implements TimedRocksApplication<Command, Result> {
     return revision;
   }
 
-  /** Discards the oldest changes, but never one that is not published yet. */
+  /// Discards the oldest changes, but never one that is not published yet.
   private void trimHistory(RocksTransaction tx) {
     long last = Math.min(mark(tx, PUBLISHED), mark(tx, LATEST) - historySize);
     if (last <= mark(tx, FORGOTTEN)) {
@@ -194,14 +186,14 @@ public class MetadataService implements TimedRocksApplication<Command, Result> {
     return new Changes(events, next, false);
   }
 
-  /** Whether a restore has lost a revision, whose changes its watcher must then forget. */
+  /// Whether a restore has lost a revision, whose changes its watcher must then forget.
   private static boolean wasLost(RocksView view, long revision, long latest) {
     return revision < latest
         && revision > mark(view, FORGOTTEN)
         && view.get(HISTORY, revision).isEmpty();
   }
 
-  /** Scans to the end of the range, so that the cache of scans covers later revisions too. */
+  /// Scans to the end of the range, so that the cache of scans covers later revisions too.
   private static Stream<Version> history(RocksView view, Since since) {
     if (since.directory().isEmpty()) {
       return view.scan(HISTORY.range().after(since.revision())).map(Map.Entry::getValue);
@@ -225,9 +217,7 @@ public class MetadataService implements TimedRocksApplication<Command, Result> {
     return view.get(MARKS, name).orElse(0L);
   }
 
-  /**
-   * Writes the revision, the lengths of the key and of the value (-1 if absent), and both texts.
-   */
+  /// Writes the revision, the lengths of the key and of the value (-1 if absent), and both texts.
   private static byte[] encode(Version version) {
     byte[] key = version.key().getBytes(UTF_8);
     byte[] value = Objects.requireNonNullElse(version.value(), "").getBytes(UTF_8);

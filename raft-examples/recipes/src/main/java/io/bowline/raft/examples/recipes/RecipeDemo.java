@@ -10,7 +10,7 @@ import io.bowline.raft.rocksdb.RocksService;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
-/** Runs a recipe on three nodes in this process, and prints each call with its reply. */
+/// Runs a recipe on three nodes in this process, and prints each call with its reply.
 final class RecipeDemo implements AutoCloseable {
   private final LocalCluster<Command, Reply> cluster;
 
@@ -39,7 +39,7 @@ final class RecipeDemo implements AutoCloseable {
     return reply;
   }
 
-  /** Prints a record as its labelled components, without the name of its class. */
+  /// Prints a record as its labelled components, without the name of its class.
   private static String values(Object value) {
     return value instanceof Record
         ? value.toString().replaceAll("^\\w+\\[|,|]$", "").strip()

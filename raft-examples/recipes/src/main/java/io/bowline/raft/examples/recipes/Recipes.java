@@ -9,17 +9,17 @@ import io.bowline.raft.rocksdb.RocksTransaction;
 import io.bowline.raft.rocksdb.RocksView;
 import io.bowline.raft.rocksdb.Table;
 
-/** What the recipes share: JSON codecs, checks of requests, and counters. */
+/// What the recipes share: JSON codecs, checks of requests, and counters.
 final class Recipes {
-  /** A service that calls {@link #next} or {@link #current} must declare this table. */
+  /// A service that calls [#next] or [#current] must declare this table.
   static final Table<String, Long> COUNTERS = table("counters", Long.class);
 
-  /** The first application level at which {@link #after} skips the numbers of lost writes. */
+  /// The first application level at which [#after] skips the numbers of lost writes.
   static final int SKIP_LEVEL = 3;
 
   private static final long NUMBERS_PER_TERM = 1_000_000;
 
-  /** Half of the million terms that a restore skips, and far more than a group's elections. */
+  /// Half of the million terms that a restore skips, and far more than a group's elections.
   private static final long RESTORE_GAP = 500_000 * NUMBERS_PER_TERM;
 
   private static final int MAX_NAME_LENGTH = 256;
@@ -42,10 +42,8 @@ final class Recipes {
     return JacksonCodec.stable(type);
   }
 
-  /**
-   * Checks the names in a request. Call it in the request's constructor, so that the leader cannot
-   * decode a bad request and refuses it. In a handler, the exception would be reported as a bug.
-   */
+  /// Checks the names in a request. Call it in the request's constructor, so that the leader cannot
+  /// decode a bad request and refuses it. In a handler, the exception would be reported as a bug.
   static void requireNames(String... names) {
     for (String name : names) {
       if (name == null || name.isEmpty() || name.length() > MAX_NAME_LENGTH || name.contains(" ")) {
@@ -59,23 +57,20 @@ final class Recipes {
     }
   }
 
-  /** Increments a counter, and returns its new value. The first is 1. */
+  /// Increments a counter, and returns its new value. The first is 1.
   static long next(RocksTransaction tx, String counter) {
     return tx.merge(COUNTERS, counter, 1L, Long::sum);
   }
 
-  /** Like {@link #next}, for a token, revision or ID that must not repeat after a restore. */
+  /// Like [#next], for a token, revision or ID that must not repeat after a restore.
   static long nextUnique(RocksTransaction tx, String counter) {
     long next = after(current(tx, counter), tx);
     tx.put(COUNTERS, counter, next);
     return next;
   }
 
-  /**
-   * Returns the number after {@code last}. A restore sets counters back, but its terms are a
-   * million higher. A counter that lags that far behind the term jumps over the numbers that were
-   * lost.
-   */
+  /// Returns the number after `last`. A restore sets counters back, but its terms are a million
+  /// higher. A counter that lags that far behind the term jumps over the numbers that were lost.
   static long after(long last, RocksTransaction tx) {
     long floor = tx.term() * NUMBERS_PER_TERM;
     return floor - last > RESTORE_GAP && tx.applicationLevel() >= SKIP_LEVEL ? floor : last + 1;

@@ -11,7 +11,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 
-/** A job scheduler that assigns each attempt at a job to one worker (docs/cookbook/README.md). */
+/// A job scheduler that assigns each attempt at a job to one worker (docs/cookbook/README.md).
 class Scheduler {
   record Submit(String task, long delayMillis) {
     Submit {
@@ -19,7 +19,7 @@ class Scheduler {
     }
   }
 
-  /** Asks for a job. If none is free, the worker waits in line for {@code waitMillis}. */
+  /// Asks for a job. If none is free, the worker waits in line for `waitMillis`.
   record Take(String worker, long leaseMillis, long waitMillis) {
     Take {
       Recipes.requireNames(worker);
@@ -28,7 +28,7 @@ class Scheduler {
 
   record Done(long id, long attempt) {}
 
-  /** A job whose latest attempt went to {@code worker}. Attempt 0 means that it had none. */
+  /// A job whose latest attempt went to `worker`. Attempt 0 means that it had none.
   record Job(long id, String task, long attempt, String worker) {
     @Override
     public String toString() {
@@ -46,7 +46,7 @@ class Scheduler {
   static final CommandType<Take, Job> TAKE = Recipes.command("take", Take.class, Job.class);
   static final CommandType<Done, Boolean> DONE = Recipes.command("done", Done.class, Boolean.class);
 
-  /** Returns a worker's job. A watch waits until it has one. */
+  /// Returns a worker's job. A watch waits until it has one.
   static final QueryType<String, Job> ASSIGNED =
       Recipes.query("assigned", String.class, Job.class)
           .waitingOn(worker -> WaitingList.id(WORKERS, worker), (_, job) -> !job.equals(NONE));
@@ -54,14 +54,14 @@ class Scheduler {
   static final Table<Long, Job> JOBS = Table.of("jobs", KeyCodec.int64(), Recipes.json(Job.class));
   static final Table<String, Job> ASSIGNMENTS = Recipes.table("assignments", Job.class);
 
-  /** The jobs that wait for a worker. Invariant: empty while any worker waits. */
+  /// The jobs that wait for a worker. Invariant: empty while any worker waits.
   private static final Table<Long, Job> FREE =
       Table.of("free", KeyCodec.int64(), Recipes.json(Job.class));
 
-  /** No free job has a lower ID than this table's only row, so a scan can skip the deleted keys. */
+  /// No free job has a lower ID than this table's only row, so a scan can skip the deleted keys.
   private static final Table<String, Long> HEAD = Recipes.table("free-head", Long.class);
 
-  /** Frees a job after its delay, or after its worker's lease. */
+  /// Frees a job after its delay, or after its worker's lease.
   private static final TimerTable<Long> RELEASES = TimerTable.of("releases", KeyCodec.int64());
 
   RocksService service() {
@@ -87,7 +87,7 @@ class Scheduler {
     return id;
   }
 
-  /** A worker has one job at a time, so it can repeat a call that ended as unknown. */
+  /// A worker has one job at a time, so it can repeat a call that ended as unknown.
   private Job take(Take in, RocksTransaction tx) {
     if (tx.get(ASSIGNMENTS, in.worker()).isEmpty()) {
       var waiter = new WaitingList.Waiter(in.worker(), in.leaseMillis());
@@ -107,7 +107,7 @@ class Scheduler {
     offer(job, tx);
   }
 
-  /** Assigns the job to the first waiting worker, or else keeps it for the next one. */
+  /// Assigns the job to the first waiting worker, or else keeps it for the next one.
   private void offer(Job job, RocksTransaction tx) {
     WaitingList.Waiter worker = WaitingList.poll(tx, WORKERS).orElse(null);
     if (worker == null) {
@@ -128,7 +128,7 @@ class Scheduler {
     return Recipes.after(job.attempt(), tx);
   }
 
-  /** Refuses an earlier attempt, because the job has since been assigned again. */
+  /// Refuses an earlier attempt, because the job has since been assigned again.
   private boolean done(Done in, RocksTransaction tx) {
     Job job = tx.get(JOBS, in.id()).orElse(NONE);
     if (job.attempt() == 0 || job.attempt() != in.attempt()) {
@@ -145,7 +145,7 @@ class Scheduler {
     RELEASES.remove(tx, job.id());
   }
 
-  /** The worker may have another job by now, if its lease on this one ended. */
+  /// The worker may have another job by now, if its lease on this one ended.
   private static void unassign(Job job, RocksTransaction tx) {
     if (tx.get(ASSIGNMENTS, job.worker()).equals(Optional.of(job))) {
       tx.delete(ASSIGNMENTS, job.worker());

@@ -1,7 +1,5 @@
-/**
- * Example services on RocksDB, described in docs/cookbook. Each is one file with its commands, its
- * tables and a runnable demo. Start with {@code Bank}, the example of the README.
- */
+/// Example services on RocksDB, described in docs/cookbook. Each is one file with its commands, its
+/// tables and a runnable demo. Start with `Bank`, the example of the README.
 @NullMarked
 package io.bowline.raft.examples.recipes;
 

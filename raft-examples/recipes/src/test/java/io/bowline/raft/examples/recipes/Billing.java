@@ -18,9 +18,9 @@ import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.Objects;
 
-/** Charges each customer monthly, on a calendar date (docs/guide/calls.md). */
+/// Charges each customer monthly, on a calendar date (docs/guide/calls.md).
 final class Billing {
-  /** A payment provider. It answers a repeated key as it did the first time. */
+  /// A payment provider. It answers a repeated key as it did the first time.
   interface Gateway {
     boolean charge(String idempotencyKey, String customer, long cents) throws IOException;
   }
@@ -69,7 +69,7 @@ final class Billing {
   static final CallTable<Charge, Boolean> CHARGES =
       CallTable.of("charges", JacksonCodec.stable(Charge.class), Codec.bool());
 
-  /** Replies whether the customer is new. */
+  /// Replies whether the customer is new.
   static final CommandType<Signup, Boolean> SUBSCRIBE =
       CommandType.of("subscribe", JacksonCodec.stable(Signup.class), Codec.bool());
 

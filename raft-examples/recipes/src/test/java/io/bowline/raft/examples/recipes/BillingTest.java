@@ -73,7 +73,7 @@ class BillingTest {
     assertThat(billing.call(STATEMENT, "ada")).isEqualTo("[2030-01-01=PAID]");
   }
 
-  /** Remembers each key, as a real gateway does. It declines some, and all of customer c0. */
+  /// Remembers each key, as a real gateway does. It declines some, and all of customer c0.
   static final class FakeGateway implements Billing.Gateway {
     private final Map<String, Boolean> answers = new HashMap<>();
     private final Map<String, Integer> paymentsByInvoice = new TreeMap<>();
@@ -96,7 +96,7 @@ class BillingTest {
     }
   }
 
-  /** The invoices at any date follow from each customer's first date and zone. */
+  /// The invoices at any date follow from each customer's first date and zone.
   private record Model(
       Instant now, Map<String, OffsetDateTime> starts, Map<Invoice, Status> closed) {
     static final Model EMPTY = new Model(Instant.EPOCH, Map.of(), Map.of());

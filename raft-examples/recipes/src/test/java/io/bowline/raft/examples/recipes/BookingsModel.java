@@ -10,16 +10,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/**
- * The sequential model of {@link Bookings}. Immutable.
- *
- * @param now the replicated time, in nanoseconds
- * @param seats the taken seats, in the order in which their holds began
- */
+/// The sequential model of [Bookings]. Immutable.
+///
+/// @param now the replicated time, in nanoseconds
+/// @param seats the taken seats, in the order in which their holds began
 record BookingsModel(long now, Map<String, Hold> seats, List<String> events) {
   static final BookingsModel EMPTY = new BookingsModel(0, Map.of(), List.of());
 
-  /** A booking is a hold that never expires. */
+  /// A booking is a hold that never expires.
   record Hold(String guest, long deadline) {}
 
   BookingsModel at(long nanos) {

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The samples of docs/guide/timers-and-watches.md. */
+/// The samples of docs/guide/timers-and-watches.md.
 class BookingsTest {
   static AutoCloseable holdBestSeat(Leadership<Command, Reply> lead) {
     var _ =

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests what the simulator cannot: the threads, interrupts and cost of calls on real nodes. */
+/// Tests what the simulator cannot: the threads, interrupts and cost of calls on real nodes.
 @Tag("slow")
 @Timeout(400)
 class CallPerformerTest {
@@ -44,7 +44,7 @@ class CallPerformerTest {
   private static final Table<String, Long> COUNTS =
       Table.of("counts", KeyCodec.utf8(), Codec.int64());
 
-  /** Starts as many calls as the request says. Their requests count from 1. */
+  /// Starts as many calls as the request says. Their requests count from 1.
   private static final CommandType<Long, Long> START =
       CommandType.of("start", Codec.int64(), Codec.int64());
 

@@ -12,7 +12,7 @@ import io.bowline.raft.testkit.ServiceUnderTest;
 import io.bowline.raft.testkit.junit.SimCluster;
 import io.bowline.raft.testkit.junit.SimTest;
 
-/** Checks that a test fails for a typed request that its codec changes. */
+/// Checks that a test fails for a typed request that its codec changes.
 class CodecFailureTest {
   private static final CommandType<Bank.Deposit, Long> DEPOSIT =
       CommandType.of(

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Runs each recipe on real nodes and compares its output with the cookbook. */
+/// Runs each recipe on real nodes and compares its output with the cookbook.
 @Tag("slow")
 class CookbookTest {
   private static final Path PAGE = Path.of("../../docs/cookbook/README.md");

@@ -12,7 +12,7 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
-/** Tests the counter of docs/guide/plain-raft.md, whose commands {@code PlainRaftPageTest} runs. */
+/// Tests the counter of docs/guide/plain-raft.md, whose commands `PlainRaftPageTest` runs.
 class CounterTest {
   @Test
   void snapshotRestoresTheTotal() throws Exception {
@@ -29,7 +29,7 @@ class CounterTest {
     assertThat(counter.query(0L)).isEqualTo(1L << 40);
   }
 
-  /** The sample of docs/guide/testing-reference.md. */
+  /// The sample of docs/guide/testing-reference.md.
   @Test
   void listOfCallsRepeatsInAScript() {
     var counter = SimulatedCluster.of(1).serve(Counter::new, Codec.int64(), Codec.int64());

@@ -41,12 +41,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Sends requests that throw or need much memory to a real node. */
+/// Sends requests that throw or need much memory to a real node.
 class FailingRequestTest {
   private static final String PROPERTY = "bowline.rejectingExceptions";
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-  /** Even a sole voter steps down if a write stalls for two election timeouts. */
+  /// Even a sole voter steps down if a write stalls for two election timeouts.
   private static final RaftConfig CONFIG =
       RaftConfig.builder().electionTimeout(Duration.ofSeconds(10)).proposalTimeout(TIMEOUT).build();
 

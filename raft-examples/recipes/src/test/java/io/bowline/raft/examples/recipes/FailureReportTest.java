@@ -28,7 +28,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Plants bugs in the recipes, and repeats each printed list of calls as a unit test. */
+/// Plants bugs in the recipes, and repeats each printed list of calls as a unit test.
 class FailureReportTest {
   private static final Pattern ACQUIRE =
       Pattern.compile(
@@ -38,7 +38,7 @@ class FailureReportTest {
       Pattern.compile(" +([\\d.]+)s  release Release\\[lock=(\\w+), token=(\\d+)] -> .*");
   private static final Pattern TICK = Pattern.compile(" +([\\d.]+)s  tick");
 
-  /** The report of docs/guide/testing.md. */
+  /// The report of docs/guide/testing.md.
   @SimTest(seeds = 1, firstSeed = 1, nodes = 3, clients = 2)
   void lateTimer(SimCluster cluster) throws IOException {
     var late =
@@ -153,7 +153,7 @@ class FailureReportTest {
         .hasRootCauseInstanceOf(NoSuchElementException.class);
   }
 
-  /** Returns the lines of the report that precede the suspect. */
+  /// Returns the lines of the report that precede the suspect.
   private static List<String> listOf(ServiceUnderTest<Command, Reply, ?> broken) {
     RunPlan plan = RunPlan.of(1).withNodes(3).withClients(1).withSchedule(FaultSchedule.none());
     return catchThrowable(() -> RaftProperty.run(plan, broken))

@@ -19,7 +19,7 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Simulates clients that create, move and remove a few nested paths. */
+/// Simulates clients that create, move and remove a few nested paths.
 @Tag("slow")
 class FileTreeSimTest {
   private static String path(RandomGenerator random) {

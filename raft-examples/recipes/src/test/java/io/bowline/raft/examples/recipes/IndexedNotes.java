@@ -16,7 +16,7 @@ import io.bowline.raft.rocksdb.Table;
 import io.bowline.raft.rocksdb.TimerTable;
 import java.time.Duration;
 
-/** A second version of {@link Notes}, which adds an index (docs/guide/migrations.md). */
+/// A second version of [Notes], which adds an index (docs/guide/migrations.md).
 final class IndexedNotes {
   record Authored(String author, String id) {}
 

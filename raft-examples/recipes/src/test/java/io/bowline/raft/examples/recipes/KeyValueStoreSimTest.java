@@ -23,9 +23,9 @@ import java.util.TreeMap;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
-/** Simulates clients that race for keys, and checks their replies against a sequential model. */
+/// Simulates clients that race for keys, and checks their replies against a sequential model.
 class KeyValueStoreSimTest {
-  /** The model: the last revision, the keys' values, and the last command's fate. */
+  /// The model: the last revision, the keys' values, and the last command's fate.
   private record Store(long last, Map<String, Value> values, boolean swapped) {
     Value get(String key) {
       return values.getOrDefault(key, KeyValueStore.ABSENT);

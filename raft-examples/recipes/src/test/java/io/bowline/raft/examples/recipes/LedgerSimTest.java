@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Simulates transfers among a few accounts, including self-transfers and attempted overdrafts. */
+/// Simulates transfers among a few accounts, including self-transfers and attempted overdrafts.
 class LedgerSimTest {
   private static String account(RandomGenerator random) {
     return RecipeSimulations.any(random, Ledger.WORLD, "ann", "bob");

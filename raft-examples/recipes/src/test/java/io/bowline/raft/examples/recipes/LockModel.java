@@ -9,13 +9,11 @@ import io.bowline.raft.model.Reply;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/**
- * The sequential model of {@link Locks} with a single lock. Immutable, and all times are
- * nanoseconds of replicated time.
- *
- * @param leaseEnd {@link #NEVER} if the lock is free
- * @param waiters by owner, in their order of arrival
- */
+/// The sequential model of [Locks] with a single lock. Immutable, and all times are nanoseconds of
+/// replicated time.
+///
+/// @param leaseEnd [#NEVER] if the lock is free
+/// @param waiters by owner, in their order of arrival
 record LockModel(long now, Hold hold, long leaseEnd, long lastToken, Map<String, Waiter> waiters) {
   private static final long NEVER = Long.MAX_VALUE;
   static final LockModel FREE = new LockModel(0, Locks.FREE, NEVER, 0, Map.of());

@@ -22,10 +22,8 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Simulates three owners that compete for an expiring lock and release it with current and stale
- * tokens.
- */
+/// Simulates three owners that compete for an expiring lock and release it with current and stale
+/// tokens.
 @Tag("slow")
 class LocksSimTest {
   private static String owner(RandomGenerator random) {

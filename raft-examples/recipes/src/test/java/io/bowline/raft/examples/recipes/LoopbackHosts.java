@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Hosts of the cluster {@code shop} on free ports, for tests that open the groups themselves. */
+/// Hosts of the cluster `shop` on free ports, for tests that open the groups themselves.
 final class LoopbackHosts implements AutoCloseable {
   private final List<RaftHost> hosts = new ArrayList<>();
 

@@ -33,7 +33,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks when a node refuses a type or a request that would not read back as it was written. */
+/// Checks when a node refuses a type or a request that would not read back as it was written.
 class LossyValueTest {
   private static final GroupId GROUP = GroupId.of("values");
   private static final CommandType<String, Long> ADD =
@@ -43,7 +43,7 @@ class LossyValueTest {
   private static final Table<String, Long> COUNTS =
       Table.of("counts", KeyCodec.utf8(), Codec.int64());
 
-  /** Cleared after its test, because a refused constant stops every later group of this JVM. */
+  /// Cleared after its test, because a refused constant stops every later group of this JVM.
   private static boolean readsEveryPlanAsFree;
 
   @TempDir private Path data;
@@ -212,7 +212,7 @@ class LossyValueTest {
     }
   }
 
-  /** A member of an earlier release applies these commands, and stores their replies. */
+  /// A member of an earlier release applies these commands, and stores their replies.
   @Test
   void comparatorThatAHandlerEncodesOrRepliesIsWrittenAsBefore() throws Exception {
     Codec<Bids> codec = JacksonCodec.stable(Bids.class);

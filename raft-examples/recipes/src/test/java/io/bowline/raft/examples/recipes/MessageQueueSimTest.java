@@ -17,10 +17,8 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Simulates two consumer groups whose members join, leave and commit offsets, even for partitions
- * they do not own.
- */
+/// Simulates two consumer groups whose members join, leave and commit offsets, even for partitions
+/// they do not own.
 @Tag("slow")
 class MessageQueueSimTest {
   private static final Member ANN = new Member("billing", "ann");

@@ -50,7 +50,7 @@ class MetadataServiceSimTest {
     };
   }
 
-  /** A watcher of "a/" that replays the kept history must arrive at the current values. */
+  /// A watcher of "a/" that replays the kept history must arrive at the current values.
   private static Void requireHistoryMatchesValues(RocksView view) {
     long latest = MetadataService.list(view, new Page("", null)).revision();
     Changes changes =

@@ -19,7 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** A second version of {@link Notes}, which changes a stored type (docs/guide/migrations.md). */
+/// A second version of [Notes], which changes a stored type (docs/guide/migrations.md).
 final class MigratedNotes {
   record SharedNote(List<String> authors, String text) {}
 

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Moves a plain group's rows to a service, with the steps of docs/guide/low-level.md. */
+/// Moves a plain group's rows to a service, with the steps of docs/guide/low-level.md.
 @Tag("slow")
 @Timeout(180)
 class MoveToServiceTest {
@@ -48,7 +48,7 @@ class MoveToServiceTest {
   private static final int BATCH_ROWS = 10;
   private static final Duration MAX_WAIT = Duration.ofMinutes(1);
 
-  /** The plain state machine, which counts the visits of each guest. */
+  /// The plain state machine, which counts the visits of each guest.
   private static final class PlainVisits implements StateMachine<String, Long> {
     final Map<String, Long> counts = new ConcurrentSkipListMap<>();
 

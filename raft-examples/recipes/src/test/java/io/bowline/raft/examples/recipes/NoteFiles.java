@@ -29,13 +29,11 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/**
- * The state machine and the import of docs/guide/import.md. The command {@code REQUEST_ID TEXT}
- * stores a note of one line under its log index, and a query returns the note of an index.
- *
- * <p>The notes share a fixed number of files, because a restore costs an fsync for each file. These
- * files stand in for a storage engine, which would not copy a file for each write.
- */
+/// The state machine and the import of docs/guide/import.md. The command `REQUEST_ID TEXT` stores a
+/// note of one line under its log index, and a query returns the note of an index.
+///
+/// The notes share a fixed number of files, because a restore costs an fsync for each file. These
+/// files stand in for a storage engine, which would not copy a file for each write.
 final class NoteFiles implements StateMachine<String, String>, Snapshottable, Closeable {
   private static final int FILES = 16;
   private static final String REQUESTS = "requests";
@@ -101,7 +99,7 @@ final class NoteFiles implements StateMachine<String, String>, Snapshottable, Cl
     }
   }
 
-  /** Replaces the file, because a snapshot may hold a link to the old one. */
+  /// Replaces the file, because a snapshot may hold a link to the old one.
   private void store(long index, String text) throws IOException {
     Path next = copies.resolve("next");
     Files.writeString(next, contents(index) + index + " " + text + "\n");
@@ -127,13 +125,13 @@ final class NoteFiles implements StateMachine<String, String>, Snapshottable, Cl
     return live.resolve("notes-" + Math.floorMod(index, FILES));
   }
 
-  /** Call after the node has closed. */
+  /// Call after the node has closed.
   @Override
   public void close() throws IOException {
     lock.close();
   }
 
-  /** Keeps the flag set while the node leads and its state is up to date. */
+  /// Keeps the flag set while the node leads and its state is up to date.
   static void serveWhileLeader(GroupBuilder<String, String> group, AtomicBoolean serving) {
     group.whileLeader(_ -> {
       serving.set(true);
@@ -141,7 +139,7 @@ final class NoteFiles implements StateMachine<String, String>, Snapshottable, Cl
     });
   }
 
-  /** Waits until this member's state holds every write that was acknowledged before the call. */
+  /// Waits until this member's state holds every write that was acknowledged before the call.
   static void awaitState(RaftNode<String, String> node) throws Exception {
     while (true) {
       Outcome<String> read = node.read("0", ReadMode.anyMember()).get(); // Any cheap query.
@@ -155,7 +153,7 @@ final class NoteFiles implements StateMachine<String, String>, Snapshottable, Cl
     }
   }
 
-  /** Runs once, on n1 only, before its node first starts. */
+  /// Runs once, on n1 only, before its node first starts.
   static void importOnce(Path oldSnapshot, long lastIndex, String address, Path directory)
       throws IOException {
     var settings = GroupSettings.defaults();

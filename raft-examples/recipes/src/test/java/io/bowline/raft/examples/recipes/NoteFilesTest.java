@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the code of docs/guide/import.md on real nodes. */
+/// Runs the code of docs/guide/import.md on real nodes.
 @Timeout(120)
 class NoteFilesTest {
   @TempDir Path root;
@@ -213,7 +213,7 @@ class NoteFilesTest {
     assertThat(root.resolve("copies")).isEmptyDirectory();
   }
 
-  /** A state machine whose restore waits for the gate, as that of a large state takes time. */
+  /// A state machine whose restore waits for the gate, as that of a large state takes time.
   private record DelayedRestore(NoteFiles notes, CountDownLatch gate)
       implements StateMachine<String, String>, Snapshottable {
     @Override

@@ -8,7 +8,7 @@ import io.bowline.raft.rocksdb.RocksService;
 import io.bowline.raft.rocksdb.RocksTransaction;
 import io.bowline.raft.rocksdb.Table;
 
-/** The first version of the service that {@link IndexedNotes} and {@link MigratedNotes} change. */
+/// The first version of the service that [IndexedNotes] and [MigratedNotes] change.
 final class Notes {
   record Note(String author, String text) {}
 

@@ -22,16 +22,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks the back-fill and the migration of docs/guide/migrations.md. */
+/// Checks the back-fill and the migration of docs/guide/migrations.md.
 @Tag("slow")
 class NotesTest {
-  /** Saves a note as the first version did. */
+  /// Saves a note as the first version did.
   private static final CommandType<Notes.Save, Boolean> SAVE_OLD =
       CommandType.of("save-old", JacksonCodec.stable(Notes.Save.class), Codec.bool());
 
   private static final Duration UNTIL_DONE = Duration.ofMinutes(1);
 
-  /** The large rows together exceed the limits of one command. */
+  /// The large rows together exceed the limits of one command.
   @ParameterizedTest
   @CsvSource({"170, 102400, 41", "1001, 1, 1000"})
   void backFillIndexesEveryRowInPages(int rows, int textBytes, int firstPage) {
@@ -96,7 +96,7 @@ class NotesTest {
     cluster.settle();
   }
 
-  /** Saves a note after each node's upgrade, while the simulator compares the replicas' states. */
+  /// Saves a note after each node's upgrade, while the simulator compares the replicas' states.
   private static SimulatedService<Command, Reply> release(
       SimulatedCluster cluster, RocksService next) {
     var notes =

@@ -5,7 +5,7 @@ import io.bowline.raft.StateMachine;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A batch of one command, for a test that chooses the entry's index, term and level. */
+/// A batch of one command, for a test that chooses the entry's index, term and level.
 record OneCommand<C, R>(long index, long term, int applicationLevel, C command, List<R> replies)
     implements CommittedBatch<C, R> {
   OneCommand(long index, long term, int applicationLevel, C command) {

@@ -6,11 +6,11 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
 
-/** Splits work on a large table into steps that fit a command's limits. */
+/// Splits work on a large table into steps that fit a command's limits.
 final class Pages {
   private Pages() {}
 
-  /** Visits 1,000 rows or about 4 MiB, and returns the key at which the next page starts. */
+  /// Visits 1,000 rows or about 4 MiB, and returns the key at which the next page starts.
   static <K, V> Optional<K> visit(
       Stream<Map.Entry<K, V>> scan, Codec<V> values, BiConsumer<K, V> action) {
     var rows = scan.iterator();

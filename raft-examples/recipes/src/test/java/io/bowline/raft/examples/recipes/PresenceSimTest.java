@@ -12,7 +12,7 @@ import io.bowline.raft.testkit.junit.SimTest;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Tests the in-memory state machine of docs/guide/low-level.md. */
+/// Tests the in-memory state machine of docs/guide/low-level.md.
 class PresenceSimTest {
   private static ServiceUnderTest<Command, Reply, Presence> service() {
     return ServiceUnderTest.of(Presence::new).hashedBy(presence -> presence.workers.hashCode());

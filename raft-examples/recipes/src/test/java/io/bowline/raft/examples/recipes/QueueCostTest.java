@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks on a real database that taking from a queue does not step over its deleted keys. */
+/// Checks on a real database that taking from a queue does not step over its deleted keys.
 @Tag("slow")
 class QueueCostTest {
   private static final int ROUNDS = 4_000;
@@ -38,7 +38,7 @@ class QueueCostTest {
     }
   }
 
-  /** Passes a job and a worker through both queues, and returns the CPU time of the take. */
+  /// Passes a job and a worker through both queues, and returns the CPU time of the take.
   private long runJob(RocksStateMachine<Command, Reply> state, long job) throws Exception {
     apply(state, Scheduler.SUBMIT.command(new Scheduler.Submit("resize", 0)));
     long start = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Checks the queues on data from a release that stored no heads. */
+/// Checks the queues on data from a release that stored no heads.
 class QueueUpgradeTest {
   private static final CommandType<String, String> CLEAR =
       CommandType.of("clear", Codec.utf8(), Codec.utf8());

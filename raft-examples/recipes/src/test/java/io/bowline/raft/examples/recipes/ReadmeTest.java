@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks the README's examples, and runs its bank on three processes. */
+/// Checks the README's examples, and runs its bank on three processes.
 class ReadmeTest {
   private static final Path ROOT = Path.of("../..");
   private static final Pattern LINK_OR_BLOCK =
@@ -86,7 +86,7 @@ class ReadmeTest {
     }
   }
 
-  /** A node's read may also see the deposits of the others, so only the highest one is known. */
+  /// A node's read may also see the deposits of the others, so only the highest one is known.
   private static void assertThreeDeposits(Path output) throws IOException {
     assertThat(Files.readAllLines(output))
         .filteredOn(line -> line.startsWith("balance: "))
@@ -95,7 +95,7 @@ class ReadmeTest {
         .isSubsetOf("balance: 5", "balance: 10", "balance: 15");
   }
 
-  /** Changes only the ports, because another program may be using those of the README. */
+  /// Changes only the ports, because another program may be using those of the README.
   private String copyWithAddresses(Path file, List<String> addresses) throws IOException {
     String source = Files.readString(file);
     for (int i = 0; i < 3; i++) {

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks that the recipes follow the production checklist, because users copy them. */
+/// Checks that the recipes follow the production checklist, because users copy them.
 class RecipeSafetyTest {
   static Stream<Named<RocksService>> recipes() {
     return Stream.of(

@@ -15,15 +15,13 @@ import java.util.random.RandomGenerator;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** Helpers shared by the recipes' simulation tests. */
+/// Helpers shared by the recipes' simulation tests.
 final class RecipeSimulations {
-  /**
-   * Number of simulation runs per recipe. This many are enough to detect the deliberately broken
-   * state machine that each test also runs.
-   */
+  /// Number of simulation runs per recipe. This many are enough to detect the deliberately broken
+  /// state machine that each test also runs.
   static final int SEEDS = 3;
 
-  /** The seeds from this one on have crashes, and need fewer calls than the first three. */
+  /// The seeds from this one on have crashes, and need fewer calls than the first three.
   static final int FIRST_SEED = 4;
 
   private RecipeSimulations() {}
@@ -33,7 +31,7 @@ final class RecipeSimulations {
     return of[random.nextInt(of.length)];
   }
 
-  /** Returns the replies to the commands of one type, in log order. */
+  /// Returns the replies to the commands of one type, in log order.
   static <A> Stream<A> replies(RunEnd<Command, Reply> end, CommandType<?, A> type) {
     return end.calls().stream()
         .filter(call -> call.isAcknowledgedCommand() && call.request().value().is(type))
@@ -41,7 +39,7 @@ final class RecipeSimulations {
         .map(call -> Objects.requireNonNull(call.reply()).value(type));
   }
 
-  /** Returns the failure message of the first seed that fails. */
+  /// Returns the failure message of the first seed that fails.
   static String firstFailure(ServiceUnderTest<Command, Reply, ?> broken) {
     return LongStream.range(FIRST_SEED, FIRST_SEED + SEEDS)
         .mapToObj(seed -> RunPlan.of(seed).withNodes(3).withClients(2))

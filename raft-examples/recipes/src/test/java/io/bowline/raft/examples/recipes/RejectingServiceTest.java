@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs handlers that throw on real nodes. */
+/// Runs handlers that throw on real nodes.
 @Tag("slow")
 @Timeout(180)
 class RejectingServiceTest {
@@ -55,7 +55,7 @@ class RejectingServiceTest {
       QueryType.of("count", Codec.int64(), Codec.int64());
   private static final long UNLOCKED = -1;
 
-  /** Until it is unlocked, fails for one seat in ten and rejects another. */
+  /// Until it is unlocked, fails for one seat in ten and rejects another.
   private static final RocksService SERVICE =
       RocksService.withoutSafeguards()
           .rejectingExceptions()
@@ -77,7 +77,7 @@ class RejectingServiceTest {
 
   private volatile boolean losesReplies;
 
-  /** A state on the heap is restored from the snapshot, and one on disk from its own records. */
+  /// A state on the heap is restored from the snapshot, and one on disk from its own records.
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void retryGetsTheSameRejectionAfterSnapshotsAndFailovers(boolean onDisk) throws Exception {

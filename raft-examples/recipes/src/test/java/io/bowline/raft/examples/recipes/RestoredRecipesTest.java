@@ -12,11 +12,11 @@ import io.bowline.raft.model.Reply;
 import io.bowline.raft.rocksdb.RocksStateMachine;
 import org.junit.jupiter.api.Test;
 
-/** Applies commands to the recipes in the terms before and after a restore. */
+/// Applies commands to the recipes in the terms before and after a restore.
 class RestoredRecipesTest {
   private static final long RESTORED_TERM = 1_000_003;
 
-  /** More than the lost writes can have counted. */
+  /// More than the lost writes can have counted.
   private static final long LOST = 1_000_000_000;
 
   private long term = 2;

@@ -26,7 +26,7 @@ import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Simulates workers that take jobs, miss deadlines and report stale attempts. */
+/// Simulates workers that take jobs, miss deadlines and report stale attempts.
 @Tag("slow")
 class SchedulerSimTest {
   private static String worker(RandomGenerator random) {

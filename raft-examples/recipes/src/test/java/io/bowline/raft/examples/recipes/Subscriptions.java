@@ -11,9 +11,7 @@ import io.bowline.raft.rocksdb.RocksService;
 import io.bowline.raft.rocksdb.RocksTransaction;
 import io.bowline.raft.rocksdb.Table;
 
-/**
- * A service whose second version adds an enum constant and a subtype (docs/guide/migrations.md).
- */
+/// A service whose second version adds an enum constant and a subtype (docs/guide/migrations.md).
 final class Subscriptions {
   enum Plan {
     BASIC,
@@ -52,7 +50,7 @@ final class Subscriptions {
 
   private Subscriptions() {}
 
-  /** Returns whether the customer is new. */
+  /// Returns whether the customer is new.
   private static boolean subscribe(Subscribe in, RocksTransaction tx) {
     boolean isNew = tx.get(SUBSCRIPTIONS, in.customer()).isEmpty();
     tx.put(SUBSCRIPTIONS, in.customer(), in);

@@ -19,7 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class SubscriptionsTest {
-  /** The first version, which knows neither the new constant nor the new subtype. */
+  /// The first version, which knows neither the new constant nor the new subtype.
   static final class Released {
     enum Plan {
       BASIC

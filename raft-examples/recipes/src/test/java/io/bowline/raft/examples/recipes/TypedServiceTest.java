@@ -49,7 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs typed commands on real nodes and RocksDB. */
+/// Runs typed commands on real nodes and RocksDB.
 @Tag("slow")
 @Timeout(120)
 class TypedServiceTest {
@@ -185,7 +185,7 @@ class TypedServiceTest {
     }
   }
 
-  /** Leaves the files of a stopped replica in {@code path}, as a restore does. */
+  /// Leaves the files of a stopped replica in `path`, as a restore does.
   private static void createReplica(RaftHost host, GroupId group, Path path) throws Exception {
     plainGroup(host, group, path).bootstrap(alone(host)).close();
   }

@@ -7,14 +7,12 @@ import com.sun.net.httpserver.HttpExchange;
 import java.io.IOException;
 import java.util.regex.Pattern;
 
-/**
- * Rejects requests that a web page makes through a browser on this machine.
- *
- * <p>Listening only on loopback does not stop such requests. Browsers add an Origin header to every
- * write, and this service serves no pages of its own, so any request with that header comes from
- * another site. A site can also make its own host name resolve to loopback (DNS rebinding), so the
- * Host header is checked too.
- */
+/// Rejects requests that a web page makes through a browser on this machine.
+///
+/// Listening only on loopback does not stop such requests. Browsers add an Origin header to every
+/// write, and this service serves no pages of its own, so any request with that header comes from
+/// another site. A site can also make its own host name resolve to loopback (DNS rebinding), so the
+/// Host header is checked too.
 final class CrossSiteFilter extends Filter {
   private static final Pattern LOOPBACK_HOST =
       Pattern.compile("(localhost|127\\.0\\.0\\.1|\\[::1])(:\\d+)?", Pattern.CASE_INSENSITIVE);

@@ -7,15 +7,11 @@ import java.util.NavigableMap;
 import java.util.SequencedMap;
 import java.util.TreeMap;
 
-/**
- * The data of one hash slot, a fixed part of the key space that moves between shards as a unit. It
- * holds the keys and values, and each caller's latest write so that retries can be recognized.
- */
+/// The data of one hash slot, a fixed part of the key space that moves between shards as a unit. It
+/// holds the keys and values, and each caller's latest write so that retries can be recognized.
 final class HashSlot {
-  /**
-   * How many callers' latest writes are remembered to recognize retries. If a caller retries after
-   * it has been evicted, its write is applied twice.
-   */
+  /// How many callers' latest writes are remembered to recognize retries. If a caller retries after
+  /// it has been evicted, its write is applied twice.
   static final int MAX_CALLERS = 1_024;
 
   private static final int PAGE_CHARS = 64 << 10;
@@ -27,13 +23,11 @@ final class HashSlot {
     GONE
   }
 
-  /** The form of a slot stored in snapshots. */
+  /// The form of a slot stored in snapshots.
   record Image(long epoch, State state, ShardRequest.Page content) {}
 
-  /**
-   * The number (epoch) of the latest move of this slot that this shard has seen. Delayed requests
-   * that belong to an earlier move are ignored.
-   */
+  /// The number (epoch) of the latest move of this slot that this shard has seen. Delayed requests
+  /// that belong to an earlier move are ignored.
   final long epoch;
 
   final State state;
@@ -74,10 +68,8 @@ final class HashSlot {
     return entries.getOrDefault(key, "");
   }
 
-  /**
-   * Applies a write once. A retry gets the cached reply, even after the slot has moved to another
-   * shard.
-   */
+  /// Applies a write once. A retry gets the cached reply, even after the slot has moved to another
+  /// shard.
   String write(ShardRequest request) {
     ShardRequest.AppliedWrite before = lastWrites.get(request.caller());
     if (before != null && before.number() >= request.number()) {
@@ -109,9 +101,7 @@ final class HashSlot {
     }
   }
 
-  /**
-   * Returns a page of the entries after the given key. Pass the empty string for the first page.
-   */
+  /// Returns a page of the entries after the given key. Pass the empty string for the first page.
   ShardRequest.Page page(String after) {
     Map<String, String> page = new TreeMap<>();
     int chars = 0;

@@ -11,24 +11,22 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/**
- * The service's HTTP API, on loopback and without authentication (docs/cookbook/sharding.md).
- *
- * <pre>
- * Request                      Body        Effect
- * GET, PUT, DELETE /keys/KEY   The value   Reads, writes or deletes a key.
- * POST /keys/KEY               A number    Adds it to the value.
- * PUT /hosts/ID                An address  Adds the host as a learner of the map's group.
- * PUT /shards/ID               Hosts       Creates a shard on them, or where autopilot chooses.
- * POST /shards/ID              Two hosts   Moves a replica from the first to the second.
- * DELETE /shards/ID                        Destroys a shard that has no slots.
- * PUT /slots/N                 A shard     Moves the slot to it.
- * POST /slots                              Spreads the slots evenly.
- * GET /map, GET /metrics                   Returns the map as JSON, or Prometheus metrics.
- * </pre>
- *
- * <p>A request with an {@code Origin} header or a non-loopback {@code Host} header gets 403.
- */
+/// The service's HTTP API, on loopback and without authentication (docs/cookbook/sharding.md).
+///
+/// ```
+/// Request                      Body        Effect
+/// GET, PUT, DELETE /keys/KEY   The value   Reads, writes or deletes a key.
+/// POST /keys/KEY               A number    Adds it to the value.
+/// PUT /hosts/ID                An address  Adds the host as a learner of the map's group.
+/// PUT /shards/ID               Hosts       Creates a shard on them, or where autopilot chooses.
+/// POST /shards/ID              Two hosts   Moves a replica from the first to the second.
+/// DELETE /shards/ID                        Destroys a shard that has no slots.
+/// PUT /slots/N                 A shard     Moves the slot to it.
+/// POST /slots                              Spreads the slots evenly.
+/// GET /map, GET /metrics                   Returns the map as JSON, or Prometheus metrics.
+/// ```
+///
+/// A request with an `Origin` header or a non-loopback `Host` header gets 403.
 final class HttpApi implements AutoCloseable {
   private static final int THREADS = 8;
   private static final int MAX_BODY_BYTES = 256 << 10;
@@ -40,7 +38,7 @@ final class HttpApi implements AutoCloseable {
   private final ExecutorService threads = Executors.newFixedThreadPool(THREADS);
   private final HttpServer http;
 
-  /** Starts the server. Port 0 selects a free port. */
+  /// Starts the server. Port 0 selects a free port.
   HttpApi(ShardServer server, Shards shards, ShardAdmin operator, int port) throws IOException {
     this.server = server;
     this.shards = shards;

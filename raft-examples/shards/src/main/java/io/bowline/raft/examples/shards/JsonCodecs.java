@@ -8,16 +8,14 @@ import io.bowline.raft.model.Codec;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** Encodes commands, replies and snapshots as JSON, favoring readability over speed. */
+/// Encodes commands, replies and snapshots as JSON, favoring readability over speed.
 final class JsonCodecs {
   static final Gson GSON = new Gson();
 
   private JsonCodecs() {}
 
-  /**
-   * Returns a codec for a record. The record's constructor rejects invalid values, so they are
-   * never proposed.
-   */
+  /// Returns a codec for a record. The record's constructor rejects invalid values, so they are
+  /// never proposed.
   static <T> Codec<T> codec(Class<T> type) {
     return Codec.of(
         value -> GSON.toJson(value).getBytes(UTF_8),

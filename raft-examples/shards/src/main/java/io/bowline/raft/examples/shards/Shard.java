@@ -9,15 +9,13 @@ import java.io.InputStream;
 import java.util.Arrays;
 import java.util.stream.Stream;
 
-/**
- * The state machine of one shard. Keys are hashed into slots, and each shard holds some of the
- * slots.
- *
- * <p>At most one shard serves a slot at a time: when a slot moves, the old shard commits a command
- * that stops serving it (a freeze) before the new shard commits one that takes it over. Each of
- * these commands carries the number of the move (its epoch), so duplicate and late commands are
- * harmless.
- */
+/// The state machine of one shard. Keys are hashed into slots, and each shard holds some of the
+/// slots.
+///
+/// At most one shard serves a slot at a time: when a slot moves, the old shard commits a command
+/// that stops serving it (a freeze) before the new shard commits one that takes it over. Each of
+/// these commands carries the number of the move (its epoch), so duplicate and late commands are
+/// harmless.
 final class Shard implements StateMachine<ShardRequest, ShardReply>, Snapshottable {
   private final HashSlot[] slots = new HashSlot[ShardRequest.SLOTS];
 
@@ -81,9 +79,7 @@ final class Shard implements StateMachine<ShardRequest, ShardReply>, Snapshottab
         : ShardReply.ELSEWHERE;
   }
 
-  /**
-   * Copies the state, which is cheap for small shards. A large shard should use a persistent map.
-   */
+  /// Copies the state, which is cheap for small shards. A large shard should use a persistent map.
   @Override
   public StateSnapshot snapshot() {
     return JsonCodecs.snapshot(Stream.of(slots).map(HashSlot::image).toList());

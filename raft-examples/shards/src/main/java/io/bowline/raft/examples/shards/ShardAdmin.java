@@ -16,10 +16,8 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 
-/**
- * Adds hosts, and creates, moves and destroys shards. It works from any host, and every call is
- * safe to retry. Under autopilot, the list of hosts does the adding and moving instead.
- */
+/// Adds hosts, and creates, moves and destroys shards. It works from any host, and every call is
+/// safe to retry. Under autopilot, the list of hosts does the adding and moving instead.
 final class ShardAdmin implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final long PAUSE_MILLIS = 50;
@@ -35,15 +33,13 @@ final class ShardAdmin implements AutoCloseable {
     this.hasAutopilot = server.hasAutopilot;
   }
 
-  /** Records a host's address in the replicated shard map. */
+  /// Records a host's address in the replicated shard map.
   void announce(String id, String address) throws IOException, InterruptedException {
     shards.change(ShardMapStateMachine.Kind.HOST, id, List.of(address), 0, 0);
   }
 
-  /**
-   * Adds a running host as a learner of the Raft group that replicates the shard map, so that it
-   * shares a group with every other host.
-   */
+  /// Adds a running host as a learner of the Raft group that replicates the shard map, so that it
+  /// shares a group with every other host.
   void addHost(String id, String address) throws IOException, InterruptedException {
     if (!hasAutopilot) {
       changeMembership(
@@ -53,10 +49,8 @@ final class ShardAdmin implements AutoCloseable {
     announce(id, address);
   }
 
-  /**
-   * Creates a shard with a replica on each of the given hosts, or where autopilot chooses. It
-   * serves no keys until hash slots are moved to it.
-   */
+  /// Creates a shard with a replica on each of the given hosts, or where autopilot chooses. It
+  /// serves no keys until hash slots are moved to it.
   void createShard(String id, List<String> on) throws IOException, InterruptedException {
     GroupId group = GroupId.of(id);
     if (group.equals(ShardMapStateMachine.GROUP)) {
@@ -77,10 +71,8 @@ final class ShardAdmin implements AutoCloseable {
     shards.change(ShardMapStateMachine.Kind.SHARD, id, on, 0, 0);
   }
 
-  /**
-   * Moves a shard's replica from one host to another. The new replica catches up before it becomes
-   * a voter, and the old one is destroyed after it has left the membership.
-   */
+  /// Moves a shard's replica from one host to another. The new replica catches up before it becomes
+  /// a voter, and the old one is destroyed after it has left the membership.
   void moveReplica(String shard, String from, String to) throws IOException, InterruptedException {
     if (hasAutopilot) {
       throw new IllegalArgumentException("autopilot places the replicas: edit the list of hosts");
@@ -103,10 +95,8 @@ final class ShardAdmin implements AutoCloseable {
     require(groups.destroy(GroupId.of(shard), bootstrapId, List.of(NodeId.of(from))).join());
   }
 
-  /**
-   * Destroys a shard that holds no hash slots. The shard is removed from the shard map first, so
-   * that no slot can move to it in the meantime.
-   */
+  /// Destroys a shard that holds no hash slots. The shard is removed from the shard map first, so
+  /// that no slot can move to it in the meantime.
   void destroyShard(String id) throws IOException, InterruptedException {
     ShardMap map = shards.refreshMap();
     FoundingId bootstrapId = bootstrapId(map, id);
@@ -145,13 +135,11 @@ final class ShardAdmin implements AutoCloseable {
     }
   }
 
-  /**
-   * Sends a membership change to each host in turn until the leader completes it.
-   *
-   * <p>The request is conditional on the log index of the current membership, because only a
-   * conditional request succeeds when an earlier call has already made the change. The first
-   * attempt sends index 0, and learns the real index from the conflict reply.
-   */
+  /// Sends a membership change to each host in turn until the leader completes it.
+  ///
+  /// The request is conditional on the log index of the current membership, because only a
+  /// conditional request succeeds when an earlier call has already made the change. The first
+  /// attempt sends index 0, and learns the real index from the conflict reply.
   private void changeMembership(String group, WishStep.Builder step)
       throws IOException, InterruptedException {
     List<String> all = List.copyOf(shards.refreshMap().hosts().values());

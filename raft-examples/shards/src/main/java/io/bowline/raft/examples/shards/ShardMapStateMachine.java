@@ -12,10 +12,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/**
- * Replicates the {@link ShardMap} in the group {@code map}, which runs on every host. Each reply is
- * the whole map.
- */
+/// Replicates the [ShardMap] in the group `map`, which runs on every host. Each reply is the whole
+/// map.
 final class ShardMapStateMachine
     implements StateMachine<ShardMapStateMachine.Change, ShardMap>, Snapshottable {
   static final GroupId GROUP = GroupId.of("map");
@@ -28,10 +26,8 @@ final class ShardMapStateMachine
     END
   }
 
-  /**
-   * A request to read the map, register a host or shard, or begin or end a slot move. {@code
-   * values} holds a host's address or a shard's hosts.
-   */
+  /// A request to read the map, register a host or shard, or begin or end a slot move. `values`
+  /// holds a host's address or a shard's hosts.
   record Change(Kind kind, String name, List<String> values, int slot, long epoch) {
     static final Codec<Change> CODEC = JsonCodecs.codec(Change.class);
     static final Change LOOK = new Change(Kind.LOOK, "", List.of(), 0, 0);
@@ -53,11 +49,9 @@ final class ShardMapStateMachine
     }
   }
 
-  /**
-   * Returns the shard map that results from a change. A hash slot can have only one move in
-   * progress, and each move gets a new number (epoch). A shard that still holds slots cannot be
-   * removed.
-   */
+  /// Returns the shard map that results from a change. A hash slot can have only one move in
+  /// progress, and each move gets a new number (epoch). A shard that still holds slots cannot be
+  /// removed.
   private ShardMap next(Change change) {
     ShardMap.Assignment place = map.slots().get(change.slot());
     String name = change.name();

@@ -10,15 +10,14 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
-/**
- * A command or query for a shard: either a client's operation on a key, or one step in moving a
- * hash slot between shards.
- *
- * @param caller unique ID of the writer, which has at most one write in flight
- * @param number the writer's sequence number or, when moving a slot, the number (epoch) of the move
- * @param key the key or, when exporting a slot page by page, the last key of the previous page
- * @param page the data to import into the slot's new shard
- */
+/// A command or query for a shard: either a client's operation on a key, or one step in moving a
+/// hash slot between shards.
+///
+/// @param caller unique ID of the writer, which has at most one write in flight
+/// @param number the writer's sequence number or, when moving a slot, the number (epoch) of the
+///   move
+/// @param key the key or, when exporting a slot page by page, the last key of the previous page
+/// @param page the data to import into the slot's new shard
 record ShardRequest(
     Op op, int slot, String caller, long number, String key, String value, Page page) {
   static final int SLOTS = 256;
@@ -36,7 +35,7 @@ record ShardRequest(
     DROP
   }
 
-  /** An applied write and its reply, kept to deduplicate retries. */
+  /// An applied write and its reply, kept to deduplicate retries.
   record AppliedWrite(String caller, long number, String reply) {
     AppliedWrite {
       Objects.requireNonNull(caller);
@@ -44,10 +43,8 @@ record ShardRequest(
     }
   }
 
-  /**
-   * Part of a hash slot's data, copied to another shard during a move. The final page has no
-   * entries. It carries each caller's latest write, so that the new shard can recognize retries.
-   */
+  /// Part of a hash slot's data, copied to another shard during a move. The final page has no
+  /// entries. It carries each caller's latest write, so that the new shard can recognize retries.
   record Page(Map<String, String> entries, List<AppliedWrite> done) {
     static final Page NONE = new Page(Map.of(), List.of());
 

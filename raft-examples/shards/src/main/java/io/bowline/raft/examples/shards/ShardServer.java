@@ -25,14 +25,12 @@ import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One host of the sharded service. Its Raft groups share one directory and write-ahead log, and
- * their leaders are balanced across the hosts.
- */
+/// One host of the sharded service. Its Raft groups share one directory and write-ahead log, and
+/// their leaders are balanced across the hosts.
 final class ShardServer implements AutoCloseable {
   static final ClusterId CLUSTER = ClusterId.of("shards");
 
-  /** Log bytes between snapshots. Each shard retains up to twice this much log. */
+  /// Log bytes between snapshots. Each shard retains up to twice this much log.
   private static final long SNAPSHOT_EVERY_BYTES = 8 << 20;
 
   final PrometheusMeterRegistry metrics = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
@@ -42,12 +40,10 @@ final class ShardServer implements AutoCloseable {
 
   private final HostDirectory directory;
 
-  /**
-   * Starts listening, without opening any group.
-   *
-   * @param resume whether to fail unless {@code data} holds the data of an earlier start
-   * @param hosts the file that lists the hosts for autopilot, or null to place shards by hand
-   */
+  /// Starts listening, without opening any group.
+  ///
+  /// @param resume whether to fail unless `data` holds the data of an earlier start
+  /// @param hosts the file that lists the hosts for autopilot, or null to place shards by hand
   ShardServer(String id, String address, Path data, boolean resume, @Nullable Path hosts)
       throws RaftException {
     GrpcTransport transport = GrpcTransport.builder().plaintext().listen(address).build();
@@ -86,13 +82,11 @@ final class ShardServer implements AutoCloseable {
     return builder.snapshots(SnapshotConfig.defaults().withEveryLogBytes(SNAPSHOT_EVERY_BYTES));
   }
 
-  /**
-   * Opens the group that replicates the shard map, and then the stored shards. Without autopilot,
-   * an empty host bootstraps that group if it is an initial host, and otherwise joins it.
-   *
-   * @param initialHosts addresses of the initial hosts, by ID
-   * @return this host's replica of the shard map
-   */
+  /// Opens the group that replicates the shard map, and then the stored shards. Without autopilot,
+  /// an empty host bootstraps that group if it is an initial host, and otherwise joins it.
+  ///
+  /// @param initialHosts addresses of the initial hosts, by ID
+  /// @return this host's replica of the shard map
   RaftNode<?, ?> open(Map<String, String> initialHosts, IntConsumer progress)
       throws RaftException, IOException {
     boolean isEmpty = directory.groups().isEmpty();

@@ -13,7 +13,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Runs one host until it is stopped. */
+/// Runs one host until it is stopped.
 @Command(
     name = "shards",
     mixinStandardHelpOptions = true,
@@ -50,7 +50,7 @@ public final class ShardsMain implements Callable<Integer> {
 
   private ShardsMain() {}
 
-  /** Starts the host. Run with {@code --help} for the arguments. */
+  /// Starts the host. Run with `--help` for the arguments.
   public static void main(String[] args) {
     System.exit(new CommandLine(new ShardsMain()).execute(args));
   }

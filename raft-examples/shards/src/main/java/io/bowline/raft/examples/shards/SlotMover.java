@@ -5,15 +5,11 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 
-/**
- * Moves hash slots between shards. It keeps no state of its own: a move in progress is recorded in
- * the shard map, and if it is interrupted, the next move of that slot finishes it first.
- */
+/// Moves hash slots between shards. It keeps no state of its own: a move in progress is recorded in
+/// the shard map, and if it is interrupted, the next move of that slot finishes it first.
 record SlotMover(Shards shards) {
-  /**
-   * Moves a hash slot to the shard {@code to}, and returns once that shard serves it. Requests for
-   * the slot's keys wait while its data is being copied.
-   */
+  /// Moves a hash slot to the shard `to`, and returns once that shard serves it. Requests for the
+  /// slot's keys wait while its data is being copied.
   void move(int slot, String to) throws IOException, InterruptedException {
     while (true) {
       ShardMap.Assignment place =
@@ -41,11 +37,9 @@ record SlotMover(Shards shards) {
     shards.change(ShardMapStateMachine.Kind.END, "", List.of(), slot, move.epoch());
   }
 
-  /**
-   * Copies a hash slot page by page from its old shard, which has frozen (stopped serving) it, to
-   * its new shard. Stops if the slot is no longer frozen there, because a concurrent caller has
-   * then already finished the copy.
-   */
+  /// Copies a hash slot page by page from its old shard, which has frozen (stopped serving) it, to
+  /// its new shard. Stops if the slot is no longer frozen there, because a concurrent caller has
+  /// then already finished the copy.
   private void copy(int slot, ShardMap.Assignment move) throws IOException, InterruptedException {
     for (String after = ""; ; ) {
       ShardReply exported =
@@ -70,10 +64,8 @@ record SlotMover(Shards shards) {
     shards.step(shard, ShardRequest.step(op, slot, move.epoch(), "", page));
   }
 
-  /**
-   * Balances the slots across the shards with as few moves as possible. Returns the number of
-   * moves.
-   */
+  /// Balances the slots across the shards with as few moves as possible. Returns the number of
+  /// moves.
   int rebalance() throws IOException, InterruptedException {
     for (int moves = 0; ; moves++) {
       ShardMap map = shards.refreshMap();

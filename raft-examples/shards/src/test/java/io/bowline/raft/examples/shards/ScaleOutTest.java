@@ -47,9 +47,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Grows the service from three hosts to five and moves slots under load, over gRPC and real disks.
- */
+/// Grows the service from three hosts to five and moves slots under load, over gRPC and real disks.
 @Timeout(240)
 @Tag("slow")
 class ScaleOutTest {
@@ -180,7 +178,7 @@ class ScaleOutTest {
     operate("PUT", "/shards/d", "n3 n4 n5");
   }
 
-  /** Runs one client. It repeats each write before the next, as if the reply had been lost. */
+  /// Runs one client. It repeats each write before the next, as if the reply had been lost.
   private int call(Shards shards, int caller) throws IOException, InterruptedException {
     record Last(ShardRequest request, String reply, String shard) {}
     Map<String, Shards.Writer> writers = new TreeMap<>();
@@ -241,7 +239,7 @@ class ScaleOutTest {
     assertThat(sendHttp("GET", "/metrics", "")).contains("bowline_commit_index", "group=\"b\"");
   }
 
-  /** Stores "colour" in a shard on n3 alone, and returns another process's client of it. */
+  /// Stores "colour" in a shard on n3 alone, and returns another process's client of it.
   private Shards openClientOfShardOnOneHost() throws Exception {
     bootstrap();
     assertThat(
@@ -351,7 +349,7 @@ class ScaleOutTest {
     assertThat(statusLine("GET /map", "Host: localhost:" + port)).contains("200");
   }
 
-  /** Uses a socket because {@link HttpClient} does not let callers set the Host header. */
+  /// Uses a socket because [HttpClient] does not let callers set the Host header.
   private String statusLine(String request, String headers) throws Exception {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket

@@ -8,10 +8,8 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests moving a hash slot between shards, including when the commands of a move arrive twice or
- * late.
- */
+/// Tests moving a hash slot between shards, including when the commands of a move arrive twice or
+/// late.
 class ShardTest {
   private static final String KEY = "k";
   private static final int SLOT = ShardRequest.slotOf(KEY);
@@ -28,7 +26,7 @@ class ShardTest {
     return shard.apply(ShardRequest.on(KEY, ShardRequest.Op.ADD, "5", "caller", number));
   }
 
-  /** Moves the slot and returns the exported page of entries. */
+  /// Moves the slot and returns the exported page of entries.
   private static ShardRequest.Page move(Shard source, Shard target, long epoch) {
     step(source, ShardRequest.Op.FREEZE, epoch, "", ShardRequest.Page.NONE);
     ShardRequest.Page page =

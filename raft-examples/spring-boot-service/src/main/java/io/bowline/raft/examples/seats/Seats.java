@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Reserves seats. A hold expires unless it is confirmed in time. */
+/// Reserves seats. A hold expires unless it is confirmed in time.
 final class Seats {
   static final Duration HOLD_TIME = Duration.ofMinutes(10);
   private static final int MAX_SEAT_CHARS = 16;
@@ -46,7 +46,7 @@ final class Seats {
         .orElseThrow(() -> new Rejection("the seat or the ID is taken"));
   }
 
-  /** Stores a row with its index entry and timer, unless its seat or ID is taken. */
+  /// Stores a row with its index entry and timer, unless its seat or ID is taken.
   private static boolean insert(Reservation row, RocksTransaction tx) {
     if (tx.get(SEATS, row.seat()).isPresent() || tx.get(SEAT_BY_ID, row.id()).isPresent()) {
       return false;

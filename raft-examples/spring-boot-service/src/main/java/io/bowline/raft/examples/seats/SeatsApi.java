@@ -8,9 +8,9 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 
-/** The commands and queries that the service shares with its callers. */
+/// The commands and queries that the service shares with its callers.
 final class SeatsApi {
-  /** The caller chooses the ID, so that it can repeat a hold whose outcome is unknown. */
+  /// The caller chooses the ID, so that it can repeat a hold whose outcome is unknown.
   record Hold(UUID id, String seat) {
     Hold {
       Objects.requireNonNull(id, "id");

@@ -26,7 +26,7 @@ import org.springframework.web.bind.annotation.PutMapping;
 import org.springframework.web.bind.annotation.RequestParam;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Serves {@link Seats} over HTTP, without authentication. Every process is a member. */
+/// Serves [Seats] over HTTP, without authentication. Every process is a member.
 @RestController
 @SpringBootApplication(proxyBeanMethods = false)
 class SeatsApplication {
@@ -68,7 +68,7 @@ class SeatsApplication {
     return client.submit(type, request).thenApply(outcome -> respond(outcome, ResponseEntity::ok));
   }
 
-  /** After 503, the request had no effect and can be retried. After 504, it may have had one. */
+  /// After 503, the request had no effect and can be retried. After 504, it may have had one.
   private static <A> ResponseEntity<?> respond(
       Outcome<A> outcome, Function<A, ResponseEntity<?>> answer) {
     return outcome.fold(
@@ -84,7 +84,7 @@ class SeatsApplication {
     return ResponseEntity.status(status).contentType(MediaType.TEXT_PLAIN).body(reason + "\n");
   }
 
-  /** Reads seats.properties, because application.properties belongs to the other example. */
+  /// Reads seats.properties, because application.properties belongs to the other example.
   static SpringApplicationBuilder application() {
     return new SpringApplicationBuilder(SeatsApplication.class)
         .properties("spring.config.name=seats");

@@ -1,4 +1,4 @@
-/** A Spring Boot service on {@code RocksService} that reserves seats (docs/spring-boot.md). */
+/// A Spring Boot service on `RocksService` that reserves seats (docs/spring-boot.md).
 @NullMarked
 package io.bowline.raft.examples.seats;
 

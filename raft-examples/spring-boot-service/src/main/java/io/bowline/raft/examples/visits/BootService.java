@@ -15,7 +15,7 @@ import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
 
-/** Counts visits over HTTP. Every process is a member and accepts both writes and reads. */
+/// Counts visits over HTTP. Every process is a member and accepts both writes and reads.
 @RestController
 @SpringBootApplication(proxyBeanMethods = false)
 class BootService {
@@ -40,7 +40,7 @@ class BootService {
     return group.query(guest, ReadMode.anyMember()).thenApply(BootService::response);
   }
 
-  /** 503 means that the request had no effect and can be retried; 504, that it may have one. */
+  /// 503 means that the request had no effect and can be retried; 504, that it may have one.
   private static ResponseEntity<String> response(Outcome<Long> outcome) {
     return outcome.fold(
         count -> ResponseEntity.ok(count + "\n"),

@@ -24,10 +24,8 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/**
- * {@link BootService} without Spring or its health and metrics endpoints: {@code NUMBER HTTP_PORT
- * [bootstrap]}. Both variants can be members of the same group.
- */
+/// [BootService] without Spring or its health and metrics endpoints: `NUMBER HTTP_PORT
+/// [bootstrap]`. Both variants can be members of the same group.
 final class PlainService implements AutoCloseable {
   private static final GroupId GROUP = GroupId.of("main");
 
@@ -80,9 +78,7 @@ final class PlainService implements AutoCloseable {
     }
   }
 
-  /**
-   * Gives running requests one second to finish, then closes the host, which transfers leadership.
-   */
+  /// Gives running requests one second to finish, then closes the host, which transfers leadership.
   @Override
   public void close() {
     http.stop(1);

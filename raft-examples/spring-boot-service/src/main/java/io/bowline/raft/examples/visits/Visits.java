@@ -13,7 +13,7 @@ import java.io.InputStream;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Counts each guest's visits. Its snapshots bound the log, and make backups possible. */
+/// Counts each guest's visits. Its snapshots bound the log, and make backups possible.
 final class Visits implements StateMachine<String, Long>, Snapshottable {
   private final Map<String, Long> counts = new TreeMap<>();
 

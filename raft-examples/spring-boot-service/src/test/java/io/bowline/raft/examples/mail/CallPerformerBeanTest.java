@@ -27,7 +27,7 @@ import org.springframework.boot.diagnostics.FailureAnalyzer;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.io.support.SpringFactoriesLoader;
 
-/** The starter's own tests have no RocksDB, and so no service with calls. */
+/// The starter's own tests have no RocksDB, and so no service with calls.
 @Tag("slow")
 class CallPerformerBeanTest {
   static final CallTable<String, String> MAILS = CallTable.of("mails", Codec.utf8(), Codec.utf8());

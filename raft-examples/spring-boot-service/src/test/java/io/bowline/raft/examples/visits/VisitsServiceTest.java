@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.SpringApplication;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** Tests a group of two Spring Boot members and one plain Java member over HTTP. */
+/// Tests a group of two Spring Boot members and one plain Java member over HTTP.
 @Tag("slow")
 class VisitsServiceTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -35,12 +35,12 @@ class VisitsServiceTest {
   private final HttpClient http = HttpClient.newHttpClient();
   private final List<AutoCloseable> running = new ArrayList<>();
 
-  /** The Raft ports of nodes 1 to 3, followed by their HTTP ports. */
+  /// The Raft ports of nodes 1 to 3, followed by their HTTP ports.
   private final List<Integer> ports = new ArrayList<>();
 
   @TempDir Path directory = Path.of("");
 
-  /** Picks ports below the ephemeral range, so that they stay free while a node is down. */
+  /// Picks ports below the ephemeral range, so that they stay free while a node is down.
   VisitsServiceTest() {
     for (int port = 18_000; ports.size() < 6; port++) {
       if (isFree(port)) {

@@ -29,19 +29,17 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
-/**
- * Owns the groups and the threads of {@code admin archive}. One thread surveys the cluster, and
- * starts and stops following groups. A bounded pool polls them. One thread takes all backups, so
- * that the cluster takes only one at a time.
- */
+/// Owns the groups and the threads of `admin archive`. One thread surveys the cluster, and starts
+/// and stops following groups. A bounded pool polls them. One thread takes all backups, so that the
+/// cluster takes only one at a time.
 public final class ArchiveRunner implements Closeable {
   private static final long TICK_MILLIS = 250;
   private static final Duration SURVEY_INTERVAL = Duration.ofSeconds(10);
 
-  /** Limits the surveys that failing groups request, whose cost grows with the number of groups. */
+  /// Limits the surveys that failing groups request, whose cost grows with the number of groups.
   private static final Duration SURVEY_PAUSE_PER_GROUP = Duration.ofMillis(10);
 
-  /** Limits all idle groups together to 20 fsyncs a second. */
+  /// Limits all idle groups together to 20 fsyncs a second.
   private static final long IDLE_RECORD_MILLIS_PER_GROUP = 50;
 
   private static final long MAX_IDLE_RECORD_MILLIS = 60_000;
@@ -64,13 +62,12 @@ public final class ArchiveRunner implements Closeable {
   private final Map<GroupId, List<Archive>> foldersOfAbsentGroups = new HashMap<>();
   private final StateReporter clusterState;
 
-  /**
-   * Creates a runner that has not contacted any node.
-   *
-   * @param named the groups to archive; empty for all, including those that are created later
-   * @param surveyor surveys at least those groups, given the addresses at which they were last seen
-   * @param out receives the progress, on any thread
-   */
+  /// Creates a runner that has not contacted any node.
+  ///
+  /// @param named the groups to archive; empty for all, including those that are created later
+  /// @param surveyor surveys at least those groups, given the addresses at which they were last
+  ///   seen
+  /// @param out receives the progress, on any thread
   public ArchiveRunner(
       Disk disk,
       Path directory,
@@ -88,12 +85,10 @@ public final class ArchiveRunner implements Closeable {
     this.clusterState = new StateReporter(this.out);
   }
 
-  /**
-   * Archives until the thread is interrupted. Returns only if nothing could be archived for any
-   * group within {@code startTimeout}, which suggests wrong arguments.
-   *
-   * @param waitsForKnownGroups whether to keep waiting for the cluster if a group has a folder
-   */
+  /// Archives until the thread is interrupted. Returns only if nothing could be archived for any
+  /// group within `startTimeout`, which suggests wrong arguments.
+  ///
+  /// @param waitsForKnownGroups whether to keep waiting for the cluster if a group has a folder
   public void run(Duration startTimeout, boolean waitsForKnownGroups)
       throws IOException, InterruptedException {
     boolean waits =
@@ -117,7 +112,7 @@ public final class ArchiveRunner implements Closeable {
     throw new IllegalStateException("the archiver failed", cause == null ? failure.take() : cause);
   }
 
-  /** Repeats a task, which returns the milliseconds until its next run, or -1 to end. */
+  /// Repeats a task, which returns the milliseconds until its next run, or -1 to end.
   private void repeat(ScheduledExecutorService threads, long delayMillis, LongSupplier task) {
     Runnable step =
         () -> {
@@ -180,7 +175,7 @@ public final class ArchiveRunner implements Closeable {
     followed.values().forEach(group -> group.archiver.setIdleRecordInterval(idle));
   }
 
-  /** Starts or stops following a group. Returns why it is not followed, or "" if it is. */
+  /// Starts or stops following a group. Returns why it is not followed, or "" if it is.
   private String updateGroup(GroupId group, RemoteCluster.View view) throws IOException {
     List<Seen> replicas = view.replicas(group);
     if (!isWanted(group)) {
@@ -211,7 +206,7 @@ public final class ArchiveRunner implements Closeable {
     return line -> out.accept(group + ": " + line);
   }
 
-  /** Returns whether an absent group is destroyed, and records that in its folder. */
+  /// Returns whether an absent group is destroyed, and records that in its folder.
   private boolean stopIfDestroyed(GroupId group, RemoteCluster.View view) throws IOException {
     List<Archive> folders = foldersOfAbsentGroups.get(group);
     if (folders == null) {

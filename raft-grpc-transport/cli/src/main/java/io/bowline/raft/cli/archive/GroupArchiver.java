@@ -9,17 +9,15 @@ import java.nio.file.FileSystemException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/**
- * Drives one group's {@link Archiver} from a {@link RemoteGroup}, and reports the progress. It
- * retries after every I/O error, such as an outage of the cluster or a full disk.
- *
- * <p>One thread at a time calls {@link #poll}, and another calls {@link #maintain}.
- */
+/// Drives one group's [Archiver] from a [RemoteGroup], and reports the progress. It retries after
+/// every I/O error, such as an outage of the cluster or a full disk.
+///
+/// One thread at a time calls [#poll], and another calls [#maintain].
 final class GroupArchiver {
   // Each reply costs the server a request and the archiver an fsync, and dates the entries in it.
   private static final long BUSY_POLL_MILLIS = 250;
 
-  /** Leaves time for the request and the fsync, within the half second that the manual states. */
+  /// Leaves time for the request and the fsync, within the half second that the manual states.
   private static final long IDLE_POLL_MILLIS = 400;
 
   private static final long RETRY_MILLIS = 500;
@@ -56,17 +54,17 @@ final class GroupArchiver {
     this.pruning = new StateReporter(out);
   }
 
-  /** Returns whether any reply has been stored since the start. */
+  /// Returns whether any reply has been stored since the start.
   boolean hasArchived() {
     return hasArchived;
   }
 
-  /** Returns whether the archive has refused a reply, for example because its folder is locked. */
+  /// Returns whether the archive has refused a reply, for example because its folder is locked.
   boolean hasFailedToStore() {
     return hasFailedToStore;
   }
 
-  /** Archives one reply, and returns the milliseconds until the next call is due. */
+  /// Archives one reply, and returns the milliseconds until the next call is due.
   long poll() {
     long begin = System.nanoTime();
     try {
@@ -80,7 +78,7 @@ final class GroupArchiver {
     }
   }
 
-  /** Returns the time from the start of this request to the start of the next. */
+  /// Returns the time from the start of this request to the start of the next.
   private long archiveNextReply() throws IOException, RemoteCluster.HostBusyException {
     Committed<AppliedEntries> reply = source.read();
     if (reply == null) {
@@ -118,7 +116,7 @@ final class GroupArchiver {
     }
   }
 
-  /** Checks the files, prunes the archive and takes a backup, each if it is due. */
+  /// Checks the files, prunes the archive and takes a backup, each if it is due.
   void maintain() {
     if (archiver.bootstrapId() != null && System.nanoTime() - nextPruneNanos >= 0) {
       nextPruneNanos = System.nanoTime() + MINUTE_NANOS;
@@ -184,7 +182,7 @@ final class GroupArchiver {
     }
   }
 
-  /** The message of a file system's exception can be a bare path, so its type is needed too. */
+  /// The message of a file system's exception can be a bare path, so its type is needed too.
   private static String describe(IOException e) {
     return e instanceof FileSystemException ? e.toString() : String.valueOf(e.getMessage());
   }

@@ -1,4 +1,4 @@
-/** Runs the archiver against a cluster. These classes are not a stable interface. */
+/// Runs the archiver against a cluster. These classes are not a stable interface.
 @NullMarked
 package io.bowline.raft.cli.archive;
 

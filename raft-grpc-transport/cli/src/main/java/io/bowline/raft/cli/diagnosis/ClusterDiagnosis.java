@@ -24,7 +24,7 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Finds problems in the status that the nodes report, and describes each with its remedy. */
+/// Finds problems in the status that the nodes report, and describes each with its remedy.
 public final class ClusterDiagnosis {
   private static final long MAX_CLOCK_SKEW_MILLIS = 500;
   private static final int MIN_CERTIFICATE_DAYS = 14;
@@ -58,7 +58,7 @@ public final class ClusterDiagnosis {
     return diagnosis;
   }
 
-  /** Returns the problems, causes first. */
+  /// Returns the problems, causes first.
   public List<Finding> findings() {
     return findings.stream()
         .filter(finding -> !finding.isNote())
@@ -67,7 +67,7 @@ public final class ClusterDiagnosis {
         .toList();
   }
 
-  /** Returns the remarks that are no problem. */
+  /// Returns the remarks that are no problem.
   public List<Finding> notes() {
     return findings.stream().filter(Finding::isNote).toList();
   }
@@ -101,7 +101,7 @@ public final class ClusterDiagnosis {
         scrub.getPasses());
   }
 
-  /** Reports each error once, because all groups of a host share its log and its certificate. */
+  /// Reports each error once, because all groups of a host share its log and its certificate.
   private void checkFailingWork(HostView host) {
     record Cause(String work, String error) {}
     Map<Cause, List<Map.Entry<String, FailureView>>> byCause = new LinkedHashMap<>();
@@ -133,7 +133,7 @@ public final class ClusterDiagnosis {
     }
   }
 
-  /** Names only the latest, because the databases of a host usually share a volume. */
+  /// Names only the latest, because the databases of a host usually share a volume.
   private void noteDatabaseLosses(HostView host) {
     List<GroupView> lost =
         host.getGroupsList().stream()
@@ -257,10 +257,8 @@ public final class ClusterDiagnosis {
         "resolve any findings, then finish the upgrade or roll it back");
   }
 
-  /**
-   * Compares one value, such as the version, across nodes. If the nodes disagree, reports a problem
-   * that lists which nodes have which value.
-   */
+  /// Compares one value, such as the version, across nodes. If the nodes disagree, reports a
+  /// problem that lists which nodes have which value.
   private <T> void reportIfDifferent(
       Kind kind,
       String what,
@@ -305,7 +303,7 @@ public final class ClusterDiagnosis {
     }
   }
 
-  /** A fenced node cannot restart, and its reason already gives the remedy. */
+  /// A fenced node cannot restart, and its reason already gives the remedy.
   private static String adviceAfterHalt(String reason) {
     return reason.contains("docs/operations/copies.md")
         ? ""
@@ -403,7 +401,7 @@ public final class ClusterDiagnosis {
     }
   }
 
-  /** Reports a release that has reached every member, but whose level was not raised. */
+  /// Reports a release that has reached every member, but whose level was not raised.
   private void checkApplicationLevel(GroupCondition group) {
     GroupView best = group.best();
     IntSummaryStatistics supported =
@@ -424,7 +422,7 @@ public final class ClusterDiagnosis {
         group.id());
   }
 
-  /** Reports one pair of members, because all pairs of the two versions have the same cause. */
+  /// Reports one pair of members, because all pairs of the two versions have the same cause.
   private void checkVersionDifferences(String group, List<Survey.Seen> all) {
     for (Survey.Seen seen : all) {
       var first = new TreeMap<>(seen.group().getVersionDifferencesMap()).firstEntry();
@@ -440,10 +438,8 @@ public final class ClusterDiagnosis {
     }
   }
 
-  /**
-   * Reports a node that is cut off from its leader and answers at another address than a replica
-   * has stored. A node that knows a leader is exempt, because one node can have several names.
-   */
+  /// Reports a node that is cut off from its leader and answers at another address than a replica
+  /// has stored. A node that knows a leader is exempt, because one node can have several names.
   private void checkStoredAddress(String group, Survey.Seen node, List<Survey.Seen> all) {
     String id = node.host().getNode();
     all.stream()
@@ -555,7 +551,7 @@ public final class ClusterDiagnosis {
     return "add it with bowline admin add, or stop it";
   }
 
-  /** Automatic renewal usually happens with a third or half of the lifetime left. */
+  /// Automatic renewal usually happens with a third or half of the lifetime left.
   private static double minCertificateDays(HostView host) {
     return host.hasCertificateLifetimeDays()
         ? Math.min(MIN_CERTIFICATE_DAYS, host.getCertificateLifetimeDays() / 5)

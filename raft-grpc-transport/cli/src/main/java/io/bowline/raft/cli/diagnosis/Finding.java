@@ -2,9 +2,9 @@ package io.bowline.raft.cli.diagnosis;
 
 import java.util.Locale;
 
-/** One line of {@code doctor}'s output. Programs read its code, and people its text. */
+/// One line of `doctor`'s output. Programs read its code, and people its text.
 public record Finding(Kind kind, String text) {
-  /** The order of the findings: a problem is listed before those that it can cause. */
+  /// The order of the findings: a problem is listed before those that it can cause.
   enum Rank {
     HALT,
     CAUSE,
@@ -13,11 +13,11 @@ public record Finding(Kind kind, String text) {
     SYMPTOM,
     AVAILABILITY,
     ADVICE,
-    /** Normal during a rolling upgrade, which must be able to wait until there is no finding. */
+    /// Normal during a rolling upgrade, which must be able to wait until there is no finding.
     NOTE
   }
 
-  /** The names are a stable interface. docs/operations/doctor.md explains each. */
+  /// The names are a stable interface. docs/operations/doctor.md explains each.
   public enum Kind {
     HALTED(Rank.HALT),
     VERSION_TOO_OLD(Rank.CAUSE),
@@ -88,7 +88,7 @@ public record Finding(Kind kind, String text) {
     return kind.name().toLowerCase(Locale.ROOT);
   }
 
-  /** Returns whether this is only a remark, which leaves the exit code at 0. */
+  /// Returns whether this is only a remark, which leaves the exit code at 0.
   public boolean isNote() {
     return rank() == Rank.NOTE;
   }

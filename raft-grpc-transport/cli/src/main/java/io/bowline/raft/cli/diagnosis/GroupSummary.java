@@ -10,13 +10,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/**
- * One row of the {@code bowline groups} command. The names of the components are the keys of the
- * JSON output.
- *
- * @param voters empty if no replica is open, because only an open one reports its membership
- * @param closed the hosts that store a replica but do not have it open
- */
+/// One row of the `bowline groups` command. The names of the components are the keys of the JSON
+/// output.
+///
+/// @param voters empty if no replica is open, because only an open one reports its membership
+/// @param closed the hosts that store a replica but do not have it open
 public record GroupSummary(
     String group,
     String state,
@@ -26,7 +24,7 @@ public record GroupSummary(
     Set<String> closed,
     String bootstrapId) {
 
-  /** Returns the rows, sorted by group. */
+  /// Returns the rows, sorted by group.
   public static List<GroupSummary> rows(Survey survey) {
     Map<String, GroupSummary> rows = new TreeMap<>();
     GroupCondition.all(survey).forEach(group -> rows.put(group.id(), row(group)));

@@ -7,7 +7,7 @@ import io.bowline.raft.grpc.proto.HostView;
 import io.bowline.raft.grpc.proto.ReplicationView;
 import java.util.Optional;
 
-/** Words the remarks that both {@code status} and {@code doctor} print. */
+/// Words the remarks that both `status` and `doctor` print.
 public final class StatusNotes {
   private StatusNotes() {}
 
@@ -17,7 +17,7 @@ public final class StatusNotes {
         .anyMatch(view -> view.getAutopilot().getPaused());
   }
 
-  /** Returns nothing if autopilot is idle, or if the replica's health already says as much. */
+  /// Returns nothing if autopilot is idle, or if the replica's health already says as much.
   public static Optional<String> formatNextStep(GroupView view) {
     String step = view.getAutopilot().getNextStep();
     String blocker = view.getAutopilot().getBlockedBy();

@@ -1,4 +1,4 @@
-/** Judges the status that the nodes report. These classes do no I/O. */
+/// Judges the status that the nodes report. These classes do no I/O.
 @NullMarked
 package io.bowline.raft.cli.diagnosis;
 

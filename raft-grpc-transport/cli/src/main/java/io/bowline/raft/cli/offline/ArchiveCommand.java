@@ -35,7 +35,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The {@code archive} command, which inspects the files that {@code admin archive} writes. */
+/// The `archive` command, which inspects the files that `admin archive` writes.
 @Command(
     name = "archive",
     mixinStandardHelpOptions = true,
@@ -62,7 +62,7 @@ public final class ArchiveCommand {
         description = "Use only these groups, and fail if one is missing.")
     Set<String> groups = new TreeSet<>();
 
-    /** Opens the folders of each selected group. A group that is missing has none. */
+    /// Opens the folders of each selected group. A group that is missing has none.
     Map<String, List<Archive>> open() throws IOException {
       FileDisk disk = FileDisk.forReading();
       Map<String, List<Archive>> folders = new TreeMap<>();

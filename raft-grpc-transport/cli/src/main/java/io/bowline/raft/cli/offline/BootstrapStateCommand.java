@@ -13,10 +13,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/**
- * The {@code founding} command, which prints whether a stopped node has completed bootstrap, the
- * initial creation of its group.
- */
+/// The `founding` command, which prints whether a stopped node has completed bootstrap, the initial
+/// creation of its group.
 @Command(
     name = "founding",
     mixinStandardHelpOptions = true,

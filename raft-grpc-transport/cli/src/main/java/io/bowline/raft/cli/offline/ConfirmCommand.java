@@ -12,7 +12,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The {@code confirm} command, with which an operator vouches for a stopped node's directory. */
+/// The `confirm` command, with which an operator vouches for a stopped node's directory.
 @Command(
     name = "confirm",
     mixinStandardHelpOptions = true,

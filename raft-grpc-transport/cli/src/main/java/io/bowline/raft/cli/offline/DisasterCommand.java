@@ -37,7 +37,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The {@code disaster} command, which chooses how a group is recovered. */
+/// The `disaster` command, which chooses how a group is recovered.
 @Command(
     name = "disaster",
     mixinStandardHelpOptions = true,
@@ -59,10 +59,10 @@ public final class DisasterCommand {
   private static final int REFUSED = 1;
   private static final int FAILED = 2;
 
-  /** A plan takes about 1 KiB for each replica. */
+  /// A plan takes about 1 KiB for each replica.
   private static final long MAX_FILE_BYTES = 256 << 20;
 
-  /** Turns the errors of a step into messages and exit codes. */
+  /// Turns the errors of a step into messages and exit codes.
   abstract static class Step implements Callable<Integer> {
     @Spec CommandSpec spec = CommandSpec.create();
 
@@ -84,7 +84,7 @@ public final class DisasterCommand {
     }
   }
 
-  /** The options that say how databases are read. */
+  /// The options that say how databases are read.
   static final class DatabaseOptions {
     @Option(
         names = "--classpath",
@@ -282,7 +282,7 @@ public final class DisasterCommand {
       return DONE;
     }
 
-    /** Replaces only an earlier plan, because a mistyped name may be a report's or a backup's. */
+    /// Replaces only an earlier plan, because a mistyped name may be a report's or a backup's.
     private static void write(Path file, String plan) throws IOException {
       if (Files.exists(file) && Files.size(file) > 0 && !PlanFormat.isPlan(read(file))) {
         throw new IllegalArgumentException(file + " exists, and is no plan: choose another name");
@@ -331,7 +331,7 @@ public final class DisasterCommand {
     }
   }
 
-  /** Decodes leniently, so that a binary file is refused as foreign. */
+  /// Decodes leniently, so that a binary file is refused as foreign.
   private static String read(Path file) throws IOException {
     if (!Files.isRegularFile(file) || Files.size(file) > MAX_FILE_BYTES) {
       throw new IllegalArgumentException(file + " is no report or plan: check the path");

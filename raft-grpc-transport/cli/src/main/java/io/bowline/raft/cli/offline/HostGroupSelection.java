@@ -14,7 +14,7 @@ import java.util.function.Consumer;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
-/** Selects the groups of a host directory for an offline command, and prints their results. */
+/// Selects the groups of a host directory for an offline command, and prints their results.
 final class HostGroupSelection {
   private static final int DONE = 0;
   private static final int REFUSED = 1;
@@ -30,21 +30,19 @@ final class HostGroupSelection {
   @Option(names = "--all", description = "In a host directory: change every group.")
   boolean all;
 
-  /** A call to {@code HostRenewal}. */
+  /// A call to `HostRenewal`.
   interface Operation {
     List<GroupResult> run(List<GroupId> groups, Consumer<GroupResult> progress) throws IOException;
   }
 
-  /** Returns whether the command must treat the path as a host directory. */
+  /// Returns whether the command must treat the path as a host directory.
   boolean appliesTo(Path directory) {
     return all || !groups.isEmpty() || HostLogInspector.isHostDirectory(directory);
   }
 
-  /**
-   * Runs the operation and returns the exit code.
-   *
-   * @param nextSteps printed if at least one group was not refused
-   */
+  /// Runs the operation and returns the exit code.
+  ///
+  /// @param nextSteps printed if at least one group was not refused
   int run(CommandLine.Model.CommandSpec spec, Operation operation, String nextSteps) {
     if (all != groups.isEmpty()) {
       throw new CommandLine.ParameterException(

@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
-/** The {@code log} command, which inspects the log in a stopped node's data directory. */
+/// The `log` command, which inspects the log in a stopped node's data directory.
 @Command(
     name = "log",
     mixinStandardHelpOptions = true,
@@ -233,7 +233,7 @@ public final class LogCommand {
         });
   }
 
-  /** An action on a stopped host's directory. */
+  /// An action on a stopped host's directory.
   private interface HostAction {
     void accept(HostLogInspector host) throws IOException;
   }
@@ -310,16 +310,14 @@ public final class LogCommand {
     }
   }
 
-  /** An action on a log that has passed verification. */
+  /// An action on a log that has passed verification.
   private interface LogAction {
     void accept(LogInspector.Log log) throws IOException;
   }
 
-  /**
-   * Verifies the log and runs the action on it.
-   *
-   * @param acceptsPrefix whether to run the action on the intact entries of a corrupt log too
-   */
+  /// Verifies the log and runs the action on it.
+  ///
+  /// @param acceptsPrefix whether to run the action on the intact entries of a corrupt log too
   private int read(Path directory, boolean acceptsPrefix, LogAction action) {
     if (HostLogInspector.isHostDirectory(directory)) {
       return readHost(
@@ -363,10 +361,8 @@ public final class LogCommand {
     return CorruptFileException.caused(e) || !(NewerFormatException.caused(e) || isSystemError(e));
   }
 
-  /**
-   * Returns whether the failure is an I/O error from the operating system, as opposed to corrupt
-   * content. After such an error the log file may still be intact.
-   */
+  /// Returns whether the failure is an I/O error from the operating system, as opposed to corrupt
+  /// content. After such an error the log file may still be intact.
   private static boolean isSystemError(IOException error) {
     for (Throwable at : CauseChain.of(error)) {
       if (at instanceof StorageException storage && storage.isCorrupt()) {

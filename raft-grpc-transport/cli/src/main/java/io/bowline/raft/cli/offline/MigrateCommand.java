@@ -20,7 +20,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Converts a group's directories from format version 1 with {@link Migration}. */
+/// Converts a group's directories from format version 1 with [Migration].
 @Command(
     name = "migrate",
     mixinStandardHelpOptions = true,

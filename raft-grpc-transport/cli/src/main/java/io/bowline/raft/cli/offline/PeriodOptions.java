@@ -4,7 +4,7 @@ import java.time.Instant;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
-/** The options of {@code log dump} that select an archive's entries by date. Both ends count. */
+/// The options of `log dump` that select an archive's entries by date. Both ends count.
 final class PeriodOptions {
   @Option(
       names = "--since",

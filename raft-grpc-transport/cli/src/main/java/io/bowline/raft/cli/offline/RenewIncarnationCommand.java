@@ -16,10 +16,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/**
- * The {@code renew} command, which gives a stopped node's data directory a new incarnation (its
- * unique ID), so that it can join its group as a new replica.
- */
+/// The `renew` command, which gives a stopped node's data directory a new incarnation (its unique
+/// ID), so that it can join its group as a new replica.
 @Command(
     name = "renew",
     mixinStandardHelpOptions = true,

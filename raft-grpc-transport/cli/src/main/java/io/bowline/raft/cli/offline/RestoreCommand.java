@@ -38,7 +38,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The {@code restore} command, which creates a new group's first data directory from a backup. */
+/// The `restore` command, which creates a new group's first data directory from a backup.
 @Command(
     name = "restore",
     mixinStandardHelpOptions = true,

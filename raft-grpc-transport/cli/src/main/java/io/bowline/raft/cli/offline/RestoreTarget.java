@@ -13,7 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The options of {@code restore} that choose the entries to restore after a backup. */
+/// The options of `restore` that choose the entries to restore after a backup.
 final class RestoreTarget {
   @Option(
       names = "--until",
@@ -52,7 +52,7 @@ final class RestoreTarget {
           "With an archive: check the target and the free space for DIR, and write nothing.")
   boolean isDryRun;
 
-  /** Throws {@link IllegalArgumentException} if an option is malformed or does not apply. */
+  /// Throws [IllegalArgumentException] if an option is malformed or does not apply.
   void validate(boolean isArchive) {
     require(until == null || before == null, "give either --until or --before");
     require(until == null || isArchive, "--until needs the directory of an archive");
@@ -73,12 +73,10 @@ final class RestoreTarget {
     return before == null ? null : parseEntry("--before", before);
   }
 
-  /**
-   * Returns the folders of one group, oldest first. A path that names a folder needs no group, so
-   * that it can be restored under another group ID.
-   *
-   * @param group may be null if the archive holds only one group
-   */
+  /// Returns the folders of one group, oldest first. A path that names a folder needs no group, so
+  /// that it can be restored under another group ID.
+  ///
+  /// @param group may be null if the archive holds only one group
   static List<Archive> folders(Path archive, @Nullable String group) throws IOException {
     FileDisk disk = FileDisk.forReading();
     List<String> groups =
@@ -96,7 +94,7 @@ final class RestoreTarget {
     return Archive.find(disk, archive, GroupId.of(group));
   }
 
-  /** Chooses the entry and the backup, or throws an error that names the nearest targets. */
+  /// Chooses the entry and the backup, or throws an error that names the nearest targets.
   Archive.Target locate(List<Archive> folders) throws IOException {
     Instant time = until;
     EntryId entry = before();

@@ -5,7 +5,7 @@ import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
 import picocli.CommandLine;
 
-/** Converts a time with a zone, as ISO 8601 or PostgreSQL writes it. */
+/// Converts a time with a zone, as ISO 8601 or PostgreSQL writes it.
 final class TimeConverter implements CommandLine.ITypeConverter<Instant> {
   @Override
   public Instant convert(String text) {

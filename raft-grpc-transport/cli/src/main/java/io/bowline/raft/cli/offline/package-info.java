@@ -1,4 +1,4 @@
-/** The commands that work on archives, backups and the data directories of stopped nodes. */
+/// The commands that work on archives, backups and the data directories of stopped nodes.
 @NullMarked
 package io.bowline.raft.cli.offline;
 

@@ -17,20 +17,20 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Adds the version and examples to the help of every command, and reports usage errors. */
+/// Adds the version and examples to the help of every command, and reports usage errors.
 public final class CommandHelp {
   private static final int MAX_EXAMPLES = 3;
 
   private CommandHelp() {}
 
-  /** Applies to the command and all its subcommands. */
+  /// Applies to the command and all its subcommands.
   public static void install(CommandLine root) {
     String prefix = root.getCommandName() + " ";
     decorate(root.getCommandSpec(), examples().stream().map(prefix::concat).toList());
     root.setParameterExceptionHandler((error, _) -> printUsageError(error));
   }
 
-  /** Returns the arguments of each example, most important first. */
+  /// Returns the arguments of each example, most important first.
   public static List<String> examples() {
     try (InputStream in = CommandHelp.class.getResourceAsStream("examples.txt")) {
       return new String(Objects.requireNonNull(in).readAllBytes(), UTF_8).lines().toList();
@@ -59,7 +59,7 @@ public final class CommandHelp {
         .sortOptions(false);
   }
 
-  /** Prints the error without the full help, which would scroll it off the screen. */
+  /// Prints the error without the full help, which would scroll it off the screen.
   private static int printUsageError(ParameterException error) {
     CommandLine command = error.getCommandLine();
     PrintWriter err = command.getErr();

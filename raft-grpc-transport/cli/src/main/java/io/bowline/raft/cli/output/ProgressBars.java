@@ -11,11 +11,11 @@ import me.tongfei.progressbar.ProgressBarBuilder;
 import me.tongfei.progressbar.ProgressBarStyle;
 import picocli.CommandLine;
 
-/** Shows progress on standard error: as a bar in a terminal, and otherwise as a few plain lines. */
+/// Shows progress on standard error: as a bar in a terminal, and otherwise as a few plain lines.
 public final class ProgressBars {
   private ProgressBars() {}
 
-  /** Returns a builder for a task that has {@code total} steps. */
+  /// Returns a builder for a task that has `total` steps.
   public static ProgressBarBuilder builder(String name, long total) {
     ProgressBarBuilder builder =
         new ProgressBarBuilder()
@@ -35,7 +35,7 @@ public final class ProgressBars {
     return builder;
   }
 
-  /** Opens a file, and shows how much of it has been read. */
+  /// Opens a file, and shows how much of it has been read.
   public static InputStream read(String name, Path file) throws IOException {
     ProgressBarBuilder builder = builder(name, Files.size(file)).setUnit(" KiB", 1024);
     return ProgressBar.wrap(Files.newInputStream(file), builder);

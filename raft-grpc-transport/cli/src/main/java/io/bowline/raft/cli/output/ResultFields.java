@@ -8,16 +8,14 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The named values that make up a command's result, printed as text or as one line of JSON. */
+/// The named values that make up a command's result, printed as text or as one line of JSON.
 public final class ResultFields {
   private static final Gson GSON = new Gson();
 
   private final Map<String, Object> fields = new LinkedHashMap<>();
 
-  /**
-   * Creates a command result whose first fields identify the data directory that the command worked
-   * on.
-   */
+  /// Creates a command result whose first fields identify the data directory that the command
+  /// worked on.
   public static ResultFields of(Identity identity) {
     return new ResultFields()
         .add("node", identity.node())
@@ -33,7 +31,7 @@ public final class ResultFields {
     return this;
   }
 
-  /** Prints all fields on one line, as JSON or as text. */
+  /// Prints all fields on one line, as JSON or as text.
   public void printLine(boolean json) {
     if (json) {
       print(true);

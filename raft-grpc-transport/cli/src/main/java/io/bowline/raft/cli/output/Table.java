@@ -7,16 +7,16 @@ import java.util.Locale;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** A text table with aligned columns. */
+/// A text table with aligned columns.
 public final class Table {
   private final List<List<String>> rows = new ArrayList<>();
 
-  /** Creates a table from space-separated column headings. */
+  /// Creates a table from space-separated column headings.
   public Table(String headings) {
     rows.add(List.of(headings.split(" ", -1)));
   }
 
-  /** Adds a row. Empty cells are shown as a dash. */
+  /// Adds a row. Empty cells are shown as a dash.
   public void add(Object... cells) {
     rows.add(
         Stream.of(cells)

@@ -6,11 +6,11 @@ import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Converts option values that may have a unit, such as {@code 5s} or {@code 64MiB}. */
+/// Converts option values that may have a unit, such as `5s` or `64MiB`.
 public final class UnitConverters {
   private UnitConverters() {}
 
-  /** A duration, in seconds if it has no unit. */
+  /// A duration, in seconds if it has no unit.
   public static final class Seconds implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
@@ -18,7 +18,7 @@ public final class UnitConverters {
     }
   }
 
-  /** A duration, in milliseconds if it has no unit. */
+  /// A duration, in milliseconds if it has no unit.
   public static final class Millis implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
@@ -26,7 +26,7 @@ public final class UnitConverters {
     }
   }
 
-  /** At least a second, with a unit, because a bare 7 for "7d" would discard a week of data. */
+  /// At least a second, with a unit, because a bare 7 for "7d" would discard a week of data.
   public static final class LongPeriod implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
@@ -39,7 +39,7 @@ public final class UnitConverters {
     }
   }
 
-  /** A size, in bytes if it has no unit. */
+  /// A size, in bytes if it has no unit.
   public static final class Bytes implements ITypeConverter<Long> {
     @Override
     public Long convert(String text) {

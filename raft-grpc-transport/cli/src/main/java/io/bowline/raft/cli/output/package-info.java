@@ -1,4 +1,4 @@
-/** Prints tables, progress and help, and parses sizes and durations. */
+/// Prints tables, progress and help, and parses sizes and durations.
 @NullMarked
 package io.bowline.raft.cli.output;
 

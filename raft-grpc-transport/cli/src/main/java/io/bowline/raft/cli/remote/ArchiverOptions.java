@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The arguments of {@code admin archive}, from which it starts an {@link ArchiveRunner}. */
+/// The arguments of `admin archive`, from which it starts an [ArchiveRunner].
 final class ArchiverOptions {
   private static final long MIN_BACKUP_AFTER_BYTES = 1 << 20;
 

@@ -15,7 +15,7 @@ import java.util.TreeSet;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The arguments of {@code admin can-stop}, and the loop that runs its {@link StopCheck}. */
+/// The arguments of `admin can-stop`, and the loop that runs its [StopCheck].
 final class CanStopCommand {
   @Parameters(paramLabel = "ID", description = "Node ID of the host.")
   String node = "";

@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 import picocli.CommandLine.Spec;
 
-/** Connection and output options shared by the commands that contact running nodes. */
+/// Connection and output options shared by the commands that contact running nodes.
 public final class ConnectionOptions {
   static final int DONE = 0;
   static final int REFUSED = 1;
@@ -28,7 +28,7 @@ public final class ConnectionOptions {
 
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(5);
 
-  /** Output formats. The names are the values of {@code --output}. */
+  /// Output formats. The names are the values of `--output`.
   public enum Format {
     table,
     json
@@ -90,7 +90,7 @@ public final class ConnectionOptions {
     return addresses;
   }
 
-  /** Drops the ID from {@code ID=HOST:PORT}, so that a member list can be used as it is. */
+  /// Drops the ID from `ID=HOST:PORT`, so that a member list can be used as it is.
   private String parseAddress(String node) {
     String address = node.substring(node.indexOf('=') + 1).strip();
     try {
@@ -117,7 +117,7 @@ public final class ConnectionOptions {
     return survey(admin, ofGroup, List.of());
   }
 
-  /** Also starts from {@code known} addresses, which may outlive those in {@code --nodes}. */
+  /// Also starts from `known` addresses, which may outlive those in `--nodes`.
   Survey survey(GrpcAdmin admin, String ofGroup, List<String> known) {
     if (only) {
       return Survey.only(admin, nodes(), ofGroup, STATUS_TIMEOUT);
@@ -135,7 +135,7 @@ public final class ConnectionOptions {
     return Survey.of(admin, addresses, ofGroup, STATUS_TIMEOUT);
   }
 
-  /** Like {@link #survey(GrpcAdmin)}, for a request that must not reach the wrong cluster. */
+  /// Like [#survey(GrpcAdmin)], for a request that must not reach the wrong cluster.
   Survey surveyOneCluster(GrpcAdmin admin) {
     Survey survey = survey(admin);
     List<String> clusters =
@@ -154,12 +154,12 @@ public final class ConnectionOptions {
     return output == Format.json;
   }
 
-  /** Prints to standard error, so that standard output contains only results. */
+  /// Prints to standard error, so that standard output contains only results.
   void printProgress(String line) {
     EscapingPrinter.printError(spec, line);
   }
 
-  /** Prints the outcome and returns its exit code. */
+  /// Prints the outcome and returns its exit code.
   int printOutcome(AdminOutcome outcome) {
     String reason = outcome.getReason().isEmpty() ? "" : " " + outcome.getReason();
     EscapingPrinter.println(

@@ -21,10 +21,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/**
- * The {@code doctor} command, which checks the running nodes and prints each problem with its
- * remedy.
- */
+/// The `doctor` command, which checks the running nodes and prints each problem with its remedy.
 @Command(
     name = "doctor",
     mixinStandardHelpOptions = true,
@@ -44,7 +41,7 @@ public final class DoctorCommand implements Callable<Integer> {
   private final List<Finding> stateFindings = new ArrayList<>();
   private final List<Finding> stateNotes = new ArrayList<>();
 
-  /** The nodes that each group's comparison covered, with a result or with a finding. */
+  /// The nodes that each group's comparison covered, with a result or with a finding.
   private final Map<String, List<String>> coveredNodes = new HashMap<>();
 
   @Override
@@ -75,10 +72,8 @@ public final class DoctorCommand implements Callable<Integer> {
     }
   }
 
-  /**
-   * Returns a finding for each check that could not be made. The comparisons used earlier surveys,
-   * which may have missed nodes or whole groups of the one that is printed.
-   */
+  /// Returns a finding for each check that could not be made. The comparisons used earlier surveys,
+  /// which may have missed nodes or whole groups of the one that is printed.
   List<Finding> missedChecks(Survey survey) {
     List<Finding> missed = new ArrayList<>();
     if (survey.groups().isEmpty() && (comparesState || !remote.group.isEmpty())) {
@@ -110,7 +105,7 @@ public final class DoctorCommand implements Callable<Integer> {
     return missed;
   }
 
-  /** Only autopilot has a list of hosts. A limited certificate may not see the root group. */
+  /// Only autopilot has a list of hosts. A limited certificate may not see the root group.
   private static boolean needsRootGroup(HostView host) {
     return host.getInventory().getZonesCount() > 0 && !host.getInventory().getHidesGroups();
   }
@@ -123,10 +118,8 @@ public final class DoctorCommand implements Callable<Integer> {
         .toList();
   }
 
-  /**
-   * Describes the members that neither answered nor failed to. A survey misses a member that the
-   * given nodes do not list yet, and one at whose address another node answers.
-   */
+  /// Describes the members that neither answered nor failed to. A survey misses a member that the
+  /// given nodes do not list yet, and one at whose address another node answers.
   private static List<Finding> describeUnqueriedMembers(GroupCondition group) {
     return group.best().getMembersList().stream()
         .filter(member -> group.survey().answers().stream().noneMatch(one -> concerns(one, member)))

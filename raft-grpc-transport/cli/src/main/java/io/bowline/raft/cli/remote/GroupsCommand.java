@@ -9,7 +9,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** The {@code groups} command, which prints one row for each group that any host stores. */
+/// The `groups` command, which prints one row for each group that any host stores.
 @Command(
     name = "groups",
     mixinStandardHelpOptions = true,

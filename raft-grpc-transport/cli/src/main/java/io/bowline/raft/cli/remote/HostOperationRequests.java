@@ -18,9 +18,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Sends the admin requests that concern a whole host, and prints their progress. */
+/// Sends the admin requests that concern a whole host, and prints their progress.
 record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration timeout) {
-  /** Added to the RPC deadline so that the host can report its own timeout first. */
+  /// Added to the RPC deadline so that the host can report its own timeout first.
   private static final Duration GRACE = Duration.ofSeconds(10);
 
   HostOperationRequests {
@@ -46,7 +46,7 @@ record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration
     return send(target.get(), AdminRequest.newBuilder().setDrain(drained), "groups drained");
   }
 
-  /** Tells every host, because one that has just started may not know of an earlier pause. */
+  /// Tells every host, because one that has just started may not know of an earlier pause.
   AdminOutcome setPaused(boolean paused) {
     if (!remote.group.isEmpty()) {
       throw remote.usageError("--group " + remote.group + ": omit it, because a pause covers all");
@@ -71,10 +71,8 @@ record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration
         "no host answers as '" + id + "': check the ID, and name its address in --nodes");
   }
 
-  /**
-   * Destroys a host's replica if its group serves without it, or if the operator has confirmed its
-   * bootstrap ID. The request names that ID, so the host keeps a replica of any other group.
-   */
+  /// Destroys a host's replica if its group serves without it, or if the operator has confirmed its
+  /// bootstrap ID. The request names that ID, so the host keeps a replica of any other group.
   AdminOutcome destroy(String id, @Nullable String confirmed) {
     if (remote.group.isEmpty()) {
       throw remote.usageError("--group is required: name the group whose replica to destroy");
@@ -119,7 +117,7 @@ record HostOperationRequests(ConnectionOptions remote, GrpcAdmin admin, Duration
     return send(target.get(), AdminRequest.newBuilder().setDestroy(bootstrapId), "");
   }
 
-  /** Finds the emptied host, and gives it its peers' addresses. */
+  /// Finds the emptied host, and gives it its peers' addresses.
   AdminOutcome replace(String id) {
     Survey survey = remote.surveyOneCluster(admin);
     if (survey.hosts().isEmpty()) {

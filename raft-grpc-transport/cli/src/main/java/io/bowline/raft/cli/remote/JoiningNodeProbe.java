@@ -10,10 +10,8 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Asks the node that a membership change adds who it is, to explain why the leader is waiting. The
- * result never stops the change, because the leader may reach addresses that this machine cannot.
- */
+/// Asks the node that a membership change adds who it is, to explain why the leader is waiting. The
+/// result never stops the change, because the leader may reach addresses that this machine cannot.
 final class JoiningNodeProbe {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
   private static final Set<WishStep.Kind> ADDITIONS =
@@ -21,7 +19,7 @@ final class JoiningNodeProbe {
 
   private JoiningNodeProbe() {}
 
-  /** Returns what is wrong with the first node that the steps add, if anything. */
+  /// Returns what is wrong with the first node that the steps add, if anything.
   static Optional<String> findProblem(GrpcAdmin admin, Survey.Seen leader, List<WishStep> steps) {
     return steps.stream()
         .filter(step -> ADDITIONS.contains(step.getKind()))

@@ -4,7 +4,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** The {@code members} command, a shortcut for {@code admin members}. */
+/// The `members` command, a shortcut for `admin members`.
 @Command(
     name = "members",
     mixinStandardHelpOptions = true,

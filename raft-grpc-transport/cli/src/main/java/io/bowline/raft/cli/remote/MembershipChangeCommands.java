@@ -24,7 +24,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.ScopeType;
 
-/** The commands that change a group's members or settings. */
+/// The commands that change a group's members or settings.
 // Public, or the compiler copies each command into the subclass and picocli finds it twice.
 public abstract class MembershipChangeCommands {
   private static final String ADDRESS_HELP =
@@ -33,7 +33,7 @@ public abstract class MembershipChangeCommands {
   private static final Set<WishStep.Kind> UNDONE_BY_AUTOPILOT =
       EnumSet.range(WishStep.Kind.ADD, WishStep.Kind.REMOVE_LEARNER);
 
-  /** Options shared by all membership and settings changes. */
+  /// Options shared by all membership and settings changes.
   static final class ChangeOptions {
     @Option(
         names = "--at",
@@ -67,14 +67,14 @@ public abstract class MembershipChangeCommands {
 
   private boolean hasWarned;
 
-  /** Returns whether the command line has {@code --within}, before or after the subcommand. */
+  /// Returns whether the command line has `--within`, before or after the subcommand.
   final boolean isTimeoutGiven() {
     return Stream.iterate(
             remote.spec.commandLine().getParseResult(), Objects::nonNull, ParseResult::subcommand)
         .anyMatch(command -> command.hasMatchedOption("--within"));
   }
 
-  /** Sends the request to the group's leader and waits for the outcome. */
+  /// Sends the request to the group's leader and waits for the outcome.
   final AdminOutcome sendToLeader(Function<GroupView, AdminRequest.Builder> request)
       throws InterruptedException {
     try (GrpcAdmin admin = remote.connect()) {
@@ -121,7 +121,7 @@ public abstract class MembershipChangeCommands {
     return WishStep.newBuilder().setKind(kind).setId(id);
   }
 
-  /** Accepts the node as two arguments, or as {@code ID=HOST:PORT} with an empty address. */
+  /// Accepts the node as two arguments, or as `ID=HOST:PORT` with an empty address.
   private WishStep.Builder step(WishStep.Kind kind, String id, String address) {
     String[] node = address.isEmpty() ? id.split("=", 2) : new String[] {id, address};
     if (node.length < 2) {

@@ -15,19 +15,17 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/**
- * Compares a group's replicas before its application level is raised, because the raise rules out
- * the rollback that a divergence or a table mismatch needs.
- *
- * <p>Every member must be compared, unless the state machine is not comparable. The check waits for
- * an election, a restarting member and another caller's comparison.
- */
+/// Compares a group's replicas before its application level is raised, because the raise rules out
+/// the rollback that a divergence or a table mismatch needs.
+///
+/// Every member must be compared, unless the state machine is not comparable. The check waits for
+/// an election, a restarting member and another caller's comparison.
 final class RaiseCheck {
   private static final long RETRY_DELAY_MILLIS = 1_000;
   private static final String NOT_RAISED =
       ". The level was not raised; --skip-comparison overrides this check";
 
-  /** Short, because a firewall may keep a running member from this command for good. */
+  /// Short, because a firewall may keep a running member from this command for good.
   private static final Duration MAX_MEMBER_WAIT = Duration.ofSeconds(10);
 
   private final ConnectionOptions remote;
@@ -38,7 +36,7 @@ final class RaiseCheck {
     this.admin = admin;
   }
 
-  /** Returns why the raise must not be sent. The timeout limits the waits, but not the hashing. */
+  /// Returns why the raise must not be sent. The timeout limits the waits, but not the hashing.
   Optional<AdminOutcome> refusal(int level, Duration timeout) throws InterruptedException {
     long start = System.nanoTime();
     Duration memberWait = timeout.compareTo(MAX_MEMBER_WAIT) < 0 ? timeout : MAX_MEMBER_WAIT;
@@ -103,7 +101,7 @@ final class RaiseCheck {
     }
   }
 
-  /** Returns a refusal if a member was not compared, although a comparison is possible. */
+  /// Returns a refusal if a member was not compared, although a comparison is possible.
   private static Optional<AdminOutcome> omission(
       GroupCondition group, StateComparison.Result result, List<MemberView> missing) {
     if (!result.isComparable() || group.best().getMembersCount() == 1) {
@@ -118,7 +116,7 @@ final class RaiseCheck {
         .map(why -> refused("NOT_COMPARED", why + NOT_RAISED));
   }
 
-  /** Equal hashes do not rule this out: replicas can hold equal bytes that none decodes. */
+  /// Equal hashes do not rule this out: replicas can hold equal bytes that none decodes.
   private static Optional<AdminOutcome> tableMismatch(Survey survey) {
     return survey.groups().values().stream()
         .flatMap(reports -> tableMismatch(new GroupCondition(survey, reports)).stream())
@@ -140,7 +138,7 @@ final class RaiseCheck {
     return Optional.empty();
   }
 
-  /** A member that stopped answering may have failed a table check during the comparison. */
+  /// A member that stopped answering may have failed a table check during the comparison.
   private static Optional<AdminOutcome> lostMember(GroupCondition before, Survey after) {
     List<String> answering =
         after.groups().values().stream()
@@ -179,7 +177,7 @@ final class RaiseCheck {
         .anyMatch(now -> GroupCondition.isLeading(now) && now.getTerm() == before.best().getTerm());
   }
 
-  /** Prints what was and was not compared, and returns a refusal if the replicas differ. */
+  /// Prints what was and was not compared, and returns a refusal if the replicas differ.
   private Optional<AdminOutcome> report(StateComparison.Result result) {
     result.notes().forEach(note -> remote.printProgress(note.text()));
     Optional<AdminOutcome> refusal = Optional.empty();

@@ -11,10 +11,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/**
- * Options for a group that is restored from a backup. Also manages the receipt file that prevents
- * restoring the same group twice.
- */
+/// Options for a group that is restored from a backup. Also manages the receipt file that prevents
+/// restoring the same group twice.
 public final class RestoreOptions {
   private static final String OR_KEPT = ", but a restore with entries keeps the old value.";
 
@@ -47,7 +45,7 @@ public final class RestoreOptions {
     return override(GroupSettings.defaults().withLevels(1, 1));
   }
 
-  /** Replaces those settings for which an option was given. */
+  /// Replaces those settings for which an option was given.
   public GroupSettings override(GroupSettings base) {
     return new GroupSettings(
         sessionLifetime == null ? base.sessionLifetimeNanos() : sessionLifetime.toNanos(),
@@ -76,16 +74,14 @@ public final class RestoreOptions {
     return request.build();
   }
 
-  /**
-   * Returns the path of the receipt, a file that records that this backup was restored as this
-   * group. The receipt is stored next to the backup, because one node cannot tell that the backup
-   * was already restored on another.
-   */
+  /// Returns the path of the receipt, a file that records that this backup was restored as this
+  /// group. The receipt is stored next to the backup, because one node cannot tell that the backup
+  /// was already restored on another.
   private Path receipt(Path backup, String group) {
     return Path.of(backup + "." + cluster + "." + group + ".restored");
   }
 
-  /** Returns an error message if the backup was already restored as this group, otherwise null. */
+  /// Returns an error message if the backup was already restored as this group, otherwise null.
   public @Nullable String duplicateRestoreError(Path backup, String group) {
     Path receipt = receipt(backup, group);
     return Files.exists(receipt)

@@ -4,7 +4,7 @@ import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** The {@code status} command, a shortcut for {@code admin status}. */
+/// The `status` command, a shortcut for `admin status`.
 @Command(
     name = "status",
     mixinStandardHelpOptions = true,

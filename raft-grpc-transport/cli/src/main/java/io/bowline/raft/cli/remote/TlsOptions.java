@@ -11,11 +11,9 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
-/**
- * The options that choose between TLS and plaintext, and locate keys and certificates. Options take
- * precedence over environment variables. Passwords come only from the environment, because other
- * users of the machine can read a command line.
- */
+/// The options that choose between TLS and plaintext, and locate keys and certificates. Options
+/// take precedence over environment variables. Passwords come only from the environment, because
+/// other users of the machine can read a command line.
 final class TlsOptions {
   @Option(
       names = "--plaintext",
@@ -89,11 +87,9 @@ final class TlsOptions {
     this.environment = environment;
   }
 
-  /**
-   * Returns the TLS configuration, or empty for plaintext.
-   *
-   * @throws IllegalArgumentException if the settings are incomplete or a file is unusable
-   */
+  /// Returns the TLS configuration, or empty for plaintext.
+  ///
+  /// @throws IllegalArgumentException if the settings are incomplete or a file is unusable
   Optional<Tls> resolve() {
     if (plaintext) {
       return Optional.empty();
@@ -127,7 +123,7 @@ final class TlsOptions {
     }
   }
 
-  /** An option also overrides the variables of its alternatives, such as another kind of key. */
+  /// An option also overrides the variables of its alternatives, such as another kind of key.
   private void applyEnvironment() {
     if (directory != null) {
       return;
@@ -199,7 +195,7 @@ final class TlsOptions {
     }
   }
 
-  /** Ignores surrounding whitespace, such as the CR that a sourced Windows file leaves. */
+  /// Ignores surrounding whitespace, such as the CR that a sourced Windows file leaves.
   private Optional<String> variable(String name) {
     return exactVariable(name).map(String::strip).filter(value -> !value.isEmpty());
   }

@@ -1,4 +1,4 @@
-/** The commands that connect to running nodes, and their connection options. */
+/// The commands that connect to running nodes, and their connection options.
 @NullMarked
 package io.bowline.raft.cli.remote;
 

@@ -21,16 +21,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/**
- * A cluster monitor that polls node status every second and subscribes to the events of each
- * reachable node. It is unrelated to the Raft follower role. Thread-safe.
- */
+/// A cluster monitor that polls node status every second and subscribes to the events of each
+/// reachable node. It is unrelated to the Raft follower role. Thread-safe.
 public final class Follower implements AutoCloseable {
-  /**
-   * Identifies a subscription to one node's events. A subscription covers only the groups that were
-   * open when it started. The groups are part of the key so that a change in them starts a new
-   * subscription.
-   */
+  /// Identifies a subscription to one node's events. A subscription covers only the groups that
+  /// were open when it started. The groups are part of the key so that a change in them starts a
+  /// new subscription.
   private record StreamKey(String address, List<String> groups) {}
 
   private final GrpcAdmin admin;
@@ -40,17 +36,15 @@ public final class Follower implements AutoCloseable {
   private final ScheduledExecutorService scheduler = Executors.newSingleThreadScheduledExecutor();
   private final ExecutorService readers = Executors.newVirtualThreadPerTaskExecutor();
 
-  /** Open event streams. Accessed only by the polling thread. */
+  /// Open event streams. Accessed only by the polling thread.
   private final Map<StreamKey, Future<?>> streams = new HashMap<>();
 
   private volatile Survey latestSurvey = new Survey(List.of());
 
-  /**
-   * Starts monitoring in the background.
-   *
-   * @param group the group ID, or empty for all groups
-   * @param events receives the events, concurrently on one thread per node
-   */
+  /// Starts monitoring in the background.
+  ///
+  /// @param group the group ID, or empty for all groups
+  /// @param events receives the events, concurrently on one thread per node
   public Follower(
       GrpcAdmin admin, String group, Supplier<Survey> surveys, Consumer<AdminEvent> events) {
     this.admin = admin;

@@ -27,10 +27,8 @@ import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
-/**
- * A read-only HTTP server for the live cluster view and its JSON data. It listens on loopback and
- * accepts only GET.
- */
+/// A read-only HTTP server for the live cluster view and its JSON data. It listens on loopback and
+/// accepts only GET.
 public final class LiveView implements AutoCloseable {
   private static final int MAX_EVENTS = 500;
   private static final JsonFormat.Printer JSON =
@@ -46,10 +44,8 @@ public final class LiveView implements AutoCloseable {
           "/state.json",
           "application/json");
 
-  /**
-   * Accepted Host headers. This blocks DNS rebinding, where another site resolves its name to this
-   * machine.
-   */
+  /// Accepted Host headers. This blocks DNS rebinding, where another site resolves its name to this
+  /// machine.
   private static final Pattern LOOPBACK_HOST =
       Pattern.compile("(localhost|127\\.0\\.0\\.1|\\[::1])(:\\d+)?");
 
@@ -57,13 +53,11 @@ public final class LiveView implements AutoCloseable {
   private final HttpServer server;
   private final Follower follower;
 
-  /**
-   * Starts the server.
-   *
-   * @param group the group ID, or empty for all groups
-   * @param surveys called every second to fetch the nodes' status
-   * @param port the HTTP port, or 0 to pick a free one
-   */
+  /// Starts the server.
+  ///
+  /// @param group the group ID, or empty for all groups
+  /// @param surveys called every second to fetch the nodes' status
+  /// @param port the HTTP port, or 0 to pick a free one
   public LiveView(GrpcAdmin admin, String group, Supplier<Survey> surveys, int port)
       throws IOException {
     this.server =
@@ -73,15 +67,13 @@ public final class LiveView implements AutoCloseable {
     server.start();
   }
 
-  /** Returns the URL of the page. */
+  /// Returns the URL of the page.
   public URI uri() {
     return URI.create("http://localhost:" + server.getAddress().getPort() + "/");
   }
 
-  /**
-   * Converts the status collected from all nodes to JSON. Each element of {@code nodes} has an
-   * {@code address}, and either a {@code host} with the status or a {@code failure} with the error.
-   */
+  /// Converts the status collected from all nodes to JSON. Each element of `nodes` has an
+  /// `address`, and either a `host` with the status or a `failure` with the error.
   public static JsonObject json(Survey survey) {
     JsonArray nodes = new JsonArray();
     for (Survey.Answer answer : survey.answers()) {
@@ -100,10 +92,8 @@ public final class LiveView implements AutoCloseable {
     return all;
   }
 
-  /**
-   * Converts a message with the proto3 JSON mapping, including default values. 64-bit integers
-   * become strings.
-   */
+  /// Converts a message with the proto3 JSON mapping, including default values. 64-bit integers
+  /// become strings.
   public static JsonElement json(MessageOrBuilder message) {
     try {
       return JsonParser.parseString(JSON.print(message));

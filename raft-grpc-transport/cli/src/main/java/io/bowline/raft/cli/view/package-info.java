@@ -1,8 +1,5 @@
-/**
- * A live web view of running groups. {@link io.bowline.raft.cli.view.Follower} collects status and
- * events through the nodes' admin service, and {@link io.bowline.raft.cli.view.LiveView} serves
- * them.
- */
+/// A live web view of running groups. [io.bowline.raft.cli.view.Follower] collects status and
+/// events through the nodes' admin service, and [io.bowline.raft.cli.view.LiveView] serves them.
 @NullMarked
 package io.bowline.raft.cli.view;
 

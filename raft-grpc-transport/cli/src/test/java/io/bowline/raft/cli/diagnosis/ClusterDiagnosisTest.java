@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Triggers each {@code doctor} finding by changing one value in a healthy cluster's status. */
+/// Triggers each `doctor` finding by changing one value in a healthy cluster's status.
 class ClusterDiagnosisTest {
   private static HostView.Builder host(String id) {
     GroupView.Builder group =
@@ -36,7 +36,7 @@ class ClusterDiagnosisTest {
         .addGroups(id.equals("n1") ? group.setMayFail(1) : group);
   }
 
-  /** Returns the findings after applying {@code change} to the leader's status. */
+  /// Returns the findings after applying `change` to the leader's status.
   private static List<String> findings(long clockAheadMillis, Consumer<HostView.Builder> change) {
     return diagnose(clockAheadMillis, change).findings().stream().map(Finding::text).toList();
   }
@@ -328,7 +328,7 @@ class ClusterDiagnosisTest {
         .isEmpty();
   }
 
-  /** Returns the findings if only the given node of three answers. */
+  /// Returns the findings if only the given node of three answers.
   private static List<String> findingsFromOutside(HostView.Builder reached) {
     List<Survey.Answer> answers = new ArrayList<>();
     for (MemberView.Builder member : reached.getGroupsBuilder(0).getMembersBuilderList()) {

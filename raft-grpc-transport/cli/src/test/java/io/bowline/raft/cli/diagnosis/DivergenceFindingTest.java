@@ -6,7 +6,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests that a replica is named as odd only if a majority of the voters is against it. */
+/// Tests that a replica is named as odd only if a majority of the voters is against it.
 class DivergenceFindingTest {
   @ParameterizedTest
   @CsvSource(

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class GroupConditionTest {
   private static final List<String> NODES = List.of("n1", "n2", "n3");
 
-  /** Returns the condition of three voters without a leader, after changing each node's report. */
+  /// Returns the condition of three voters without a leader, after changing each node's report.
   private static GroupCondition condition(BiConsumer<String, GroupView.Builder> change) {
     Survey survey = new Survey(NODES.stream().map(id -> answer(id, change)).toList());
     return new GroupCondition(survey, Objects.requireNonNull(survey.groups().get("g")));

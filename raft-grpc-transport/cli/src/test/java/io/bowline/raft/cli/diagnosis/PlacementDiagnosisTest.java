@@ -7,7 +7,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Tests how {@code doctor} and {@code groups} describe where replicas are stored. */
+/// Tests how `doctor` and `groups` describe where replicas are stored.
 class PlacementDiagnosisTest {
   private SurveyFixture cluster = SurveyFixture.threeVoters();
 

@@ -10,12 +10,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** The status of hosts that serve the group {@code g}, which n1 leads. Tests then break it. */
+/// The status of hosts that serve the group `g`, which n1 leads. Tests then break it.
 public final class SurveyFixture {
   public final Set<String> silent = new HashSet<>();
   private final Map<String, HostView.Builder> hosts = new TreeMap<>();
 
-  /** Creates the hosts n1, n2 and so on, which have these roles. */
+  /// Creates the hosts n1, n2 and so on, which have these roles.
   SurveyFixture(String... roles) {
     for (int i = 1; i <= roles.length; i++) {
       HostView.Builder host = HostView.newBuilder().setNode("n" + i).setVersion("preview 17");
@@ -50,12 +50,12 @@ public final class SurveyFixture {
     return host(node).getGroupsBuilder(0);
   }
 
-  /** Returns the leader's view of a member. */
+  /// Returns the leader's view of a member.
   MemberView.Builder member(String node) {
     return replica("n1").getMembersBuilder(List.copyOf(hosts.keySet()).indexOf(node));
   }
 
-  /** Replaces a host's open replica with one that is only stored. */
+  /// Replaces a host's open replica with one that is only stored.
   void close(String node, String error) {
     host(node)
         .clearGroups()

@@ -7,7 +7,7 @@ import io.bowline.raft.grpc.Survey;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests that {@code doctor} reports the checks that it could not make. */
+/// Tests that `doctor` reports the checks that it could not make.
 class DoctorCommandTest {
   private final SurveyFixture cluster = SurveyFixture.threeVoters();
 

@@ -14,10 +14,8 @@ import java.io.PrintStream;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks that control characters in text from nodes and data files are escaped before they reach
- * the terminal.
- */
+/// Checks that control characters in text from nodes and data files are escaped before they reach
+/// the terminal.
 class OutputEscapingTest {
   private static final String RAW = "x\033[2J\233\nforged";
   private static final String ESCAPED = "x\\u001b[2J\\u009b\\nforged";

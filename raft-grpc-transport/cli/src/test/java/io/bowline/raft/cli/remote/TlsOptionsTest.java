@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** Tests how options and environment variables select the connection's security. */
+/// Tests how options and environment variables select the connection's security.
 class TlsOptionsTest {
   private static Optional<Tls> resolve(Map<String, String> environment, String... arguments) {
     return CommandLine.populateCommand(new TlsOptions(environment), arguments).resolve();
@@ -35,7 +35,7 @@ class TlsOptionsTest {
         .hasMessageContaining("no trusted CA");
   }
 
-  /** A sourced file with CRLF line ends leaves the CR in each value. */
+  /// A sourced file with CRLF line ends leaves the CR in each value.
   @Test
   void whitespaceAroundAVariableIsIgnored() {
     assertThat(resolve(Map.of("BOWLINE_PLAINTEXT", "true\r", "BOWLINE_TLS", "\r"))).isEmpty();

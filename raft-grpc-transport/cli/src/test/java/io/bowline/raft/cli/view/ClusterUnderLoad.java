@@ -29,7 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Three in-process hosts with several groups. A client writes continuously to the first group. */
+/// Three in-process hosts with several groups. A client writes continuously to the first group.
 final class ClusterUnderLoad implements AutoCloseable {
   static final List<String> GROUPS =
       List.of("accounts", "carts", "orders-1", "orders-2", "orders-10", "stock");
@@ -83,7 +83,7 @@ final class ClusterUnderLoad implements AutoCloseable {
             });
   }
 
-  /** The node that leads the first group. */
+  /// The node that leads the first group.
   RaftNode<?, ?> leader() {
     return await()
         .atMost(Duration.ofSeconds(30))

@@ -24,7 +24,7 @@ import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.chrome.ChromeDriverService;
 import org.openqa.selenium.chrome.ChromeOptions;
 
-/** Tests the live view with an imported index, which a JavaScript number would round. */
+/// Tests the live view with an imported index, which a JavaScript number would round.
 @Tag("slow")
 class LiveViewIndexTest {
   private static final File BROWSER = new File("/usr/bin/chromium");
@@ -58,7 +58,7 @@ class LiveViewIndexTest {
     }
   }
 
-  /** Returns a leader that commits seven entries in each second of its own clock. */
+  /// Returns a leader that commits seven entries in each second of its own clock.
   private Survey survey(int port) {
     long now = seconds.incrementAndGet();
     var member =

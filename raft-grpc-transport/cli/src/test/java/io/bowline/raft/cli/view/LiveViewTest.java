@@ -31,11 +31,9 @@ import org.openqa.selenium.chrome.ChromeDriverService;
 import org.openqa.selenium.chrome.ChromeOptions;
 import org.openqa.selenium.interactions.Actions;
 
-/**
- * Tests the live view against a cluster under load. The browser test needs Debian's chromium and
- * chromium-driver, and writes screenshots to {@code target}. Use {@code -Dview.seconds=56} to fill
- * the charts for the manual's screenshot.
- */
+/// Tests the live view against a cluster under load. The browser test needs Debian's chromium and
+/// chromium-driver, and writes screenshots to `target`. Use `-Dview.seconds=56` to fill the charts
+/// for the manual's screenshot.
 class LiveViewTest {
   private static final File BROWSER = new File("/usr/bin/chromium");
   private static final File DRIVER = new File("/usr/bin/chromedriver");
@@ -135,7 +133,7 @@ class LiveViewTest {
     await().until(() -> !text("#members td:nth-child(5)").equals(applied));
   }
 
-  /** Waits until the first chart shows this many points. It gains one each second. */
+  /// Waits until the first chart shows this many points. It gains one each second.
   private void awaitChartPoints(long count) {
     String points =
         "return document.querySelector('#charts path').getAttribute('d').split('h0').length - 1";

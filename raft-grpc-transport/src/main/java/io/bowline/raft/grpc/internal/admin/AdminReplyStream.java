@@ -19,7 +19,7 @@ import java.util.concurrent.Semaphore;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** The server side of one admin call. Sends its replies through a bounded queue. Thread-safe. */
+/// The server side of one admin call. Sends its replies through a bounded queue. Thread-safe.
 final class AdminReplyStream extends ServerCall.Listener<byte[]>
     implements StreamSendBuffer.Sink<AdminReply> {
   private static final int MAX_QUEUED_BYTES = 1 << 20;
@@ -31,12 +31,11 @@ final class AdminReplyStream extends ServerCall.Listener<byte[]>
   private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
   private final CompletableFuture<@Nullable Void> closed = new CompletableFuture<>();
 
-  /**
-   * Released when the send queue has space again or the stream ends. Wakes a blocked backup writer.
-   */
+  /// Released when the send queue has space again or the stream ends. Wakes a blocked backup
+  /// writer.
   private final Semaphore writable = new Semaphore(0);
 
-  /** Backup data that the operator sends after a restore request. */
+  /// Backup data that the operator sends after a restore request.
   final UploadInputStream upload;
 
   private boolean requestReceived;
@@ -50,17 +49,17 @@ final class AdminReplyStream extends ServerCall.Listener<byte[]>
     onEnd(() -> upload.end(false));
   }
 
-  /** Registers a task to run when the stream ends for any reason. */
+  /// Registers a task to run when the stream ends for any reason.
   void onEnd(Runnable task) {
     var _ = ended.thenRun(task);
   }
 
-  /** Completes once gRPC has written or discarded all replies, which is after the stream ends. */
+  /// Completes once gRPC has written or discarded all replies, which is after the stream ends.
   CompletableFuture<@Nullable Void> closed() {
     return closed;
   }
 
-  /** Queues a reply. Returns false and drops it if the queue is full or the stream has ended. */
+  /// Queues a reply. Returns false and drops it if the queue is full or the stream has ended.
   boolean offer(AdminReply.Builder reply) {
     return sendBuffer.offer(reply.build());
   }
@@ -69,7 +68,7 @@ final class AdminReplyStream extends ServerCall.Listener<byte[]>
     return call.getAttributes();
   }
 
-  /** Sends the final reply and closes the call. */
+  /// Sends the final reply and closes the call.
   void finish(AdminReply.Builder reply) {
     sendBuffer.add(List.of(reply.build()));
     sendBuffer.finish(() -> call.close(Status.OK, new Metadata()));
@@ -80,13 +79,13 @@ final class AdminReplyStream extends ServerCall.Listener<byte[]>
     finish(AdminReply.newBuilder().setOutcome(outcome));
   }
 
-  /** Closes the call with an error status and discards the queued replies. */
+  /// Closes the call with an error status and discards the queued replies.
   void abort(Status status, String reason) {
     sendBuffer.abandon(() -> call.close(status.withDescription(reason), new Metadata()));
     ended.complete(null);
   }
 
-  /** Returns a stream that sends a backup from {@code start} on. A full queue blocks it. */
+  /// Returns a stream that sends a backup from `start` on. A full queue blocks it.
   OutputStream backupOutput(long start) {
     return new OutputStream() {
       private long toSkip = Math.max(0, start);

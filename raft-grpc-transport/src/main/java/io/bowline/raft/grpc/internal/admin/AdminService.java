@@ -39,10 +39,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The gRPC admin service. Each stream carries one request to the {@link RaftAdmin} of a group.
- * Requests start on a dedicated thread, because a status request can cover thousands of groups.
- */
+/// The gRPC admin service. Each stream carries one request to the [RaftAdmin] of a group. Requests
+/// start on a dedicated thread, because a status request can cover thousands of groups.
 public final class AdminService {
   private static final GuardedLogger LOG = GuardedLogger.of(AdminService.class);
   private static final int MAX_REQUEST_BYTES = 60 << 10;
@@ -105,7 +103,7 @@ public final class AdminService {
     }
   }
 
-  /** Authorizes and executes one admin request. */
+  /// Authorizes and executes one admin request.
   private final class AdminCall {
     private final TransportContext context;
     private final RaftHost served;
@@ -218,11 +216,9 @@ public final class AdminService {
               context.accessControl.isPlaintext() ? null : caller);
     }
 
-    /**
-     * Returns why the request is denied, or null if it is allowed. A caller with a node's
-     * certificate may only request status, leadership transfer, draining and bootstrap from that
-     * same node. This lets a script on the host do those without an admin certificate.
-     */
+    /// Returns why the request is denied, or null if it is allowed. A caller with a node's
+    /// certificate may only request status, leadership transfer, draining and bootstrap from that
+    /// same node. This lets a script on the host do those without an admin certificate.
     private @Nullable String denialReason(@Nullable GroupId group) {
       if (caller.role() == Caller.Role.NODE
           && !(context.accessControl.isNode(stream.attributes(), served.node())

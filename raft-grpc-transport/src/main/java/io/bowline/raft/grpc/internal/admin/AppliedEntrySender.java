@@ -17,12 +17,11 @@ import java.util.Queue;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Answers the archivers' requests for applied entries. It sends only a few replies at a time, which
- * bounds their memory. The other requests wait, and the limit on streams bounds their number.
- *
- * <p>Owned by the admin service's thread.
- */
+/// Answers the archivers' requests for applied entries. It sends only a few replies at a time,
+/// which bounds their memory. The other requests wait, and the limit on streams bounds their
+/// number.
+///
+/// Owned by the admin service's thread.
 final class AppliedEntrySender {
   private static final int MAX_REPLIES = 16;
 
@@ -33,7 +32,7 @@ final class AppliedEntrySender {
   private final Executor thread;
   private final Queue<Request> waiting = new ArrayDeque<>();
 
-  /** The replies that are being read, or have not left this host yet. */
+  /// The replies that are being read, or have not left this host yet.
   private int replies;
 
   AppliedEntrySender(Executor thread) {

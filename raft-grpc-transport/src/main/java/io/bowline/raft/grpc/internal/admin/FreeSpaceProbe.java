@@ -10,10 +10,8 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/**
- * Queries free disk space on threads of its own, so that a hung file system cannot block admin
- * requests. At most one query per group is outstanding. Thread-safe.
- */
+/// Queries free disk space on threads of its own, so that a hung file system cannot block admin
+/// requests. At most one query per group is outstanding. Thread-safe.
 final class FreeSpaceProbe implements AutoCloseable {
   static final long UNKNOWN = Long.MAX_VALUE;
   private static final int THREADS = 4;
@@ -33,7 +31,7 @@ final class FreeSpaceProbe implements AutoCloseable {
     threads.allowCoreThreadTimeOut(true);
   }
 
-  /** Returns the free bytes, or {@link #UNKNOWN} if the query fails or takes over a second. */
+  /// Returns the free bytes, or [#UNKNOWN] if the query fails or takes over a second.
   CompletableFuture<Long> query(GroupId group, LongSupplier usableBytes) {
     CompletableFuture<Long> result = new CompletableFuture<>();
     CompletableFuture<Long> earlier = outstanding.putIfAbsent(group, result);

@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Runs an operator's requests that need no open group, and streams their progress. */
+/// Runs an operator's requests that need no open group, and streams their progress.
 final class HostOperationRunner {
   private static final int MAX_LISTED_PROBLEMS = 10;
 

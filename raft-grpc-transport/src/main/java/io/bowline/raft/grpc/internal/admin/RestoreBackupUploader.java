@@ -12,19 +12,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Semaphore;
 
-/**
- * Sends a restore request followed by the backup data, under gRPC flow control. Used for one call.
- */
+/// Sends a restore request followed by the backup data, under gRPC flow control. Used for one call.
 public final class RestoreBackupUploader extends ClientCall.Listener<AdminReply> {
   private static final int CHUNK_BYTES = 256 << 10;
 
   private final Semaphore stateChanged = new Semaphore(0);
   private final CompletableFuture<AdminReply> outcome = new CompletableFuture<>();
 
-  /**
-   * Uploads the backup and blocks until the node replies. A refusal stops the upload early. Throws
-   * StatusRuntimeException if the call ends without a reply.
-   */
+  /// Uploads the backup and blocks until the node replies. A refusal stops the upload early. Throws
+  /// StatusRuntimeException if the call ends without a reply.
   public AdminReply send(
       ClientCall<AdminRequest, AdminReply> call, AdminRequest request, InputStream backup)
       throws IOException {

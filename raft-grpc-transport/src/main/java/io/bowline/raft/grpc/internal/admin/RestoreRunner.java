@@ -11,7 +11,7 @@ import java.io.InputStream;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
-/** Runs operators' restore requests one at a time, each on its own thread because it blocks. */
+/// Runs operators' restore requests one at a time, each on its own thread because it blocks.
 public final class RestoreRunner {
   private final AtomicBoolean running = new AtomicBoolean();
   public volatile @Nullable Restorer restorer;

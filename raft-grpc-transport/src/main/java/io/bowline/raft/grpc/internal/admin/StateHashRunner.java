@@ -9,7 +9,7 @@ import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.StateHash;
 import java.util.concurrent.CompletableFuture;
 
-/** Hashes a replica's state for an operator, and streams the progress. */
+/// Hashes a replica's state for an operator, and streams the progress.
 final class StateHashRunner {
   private StateHashRunner() {}
 

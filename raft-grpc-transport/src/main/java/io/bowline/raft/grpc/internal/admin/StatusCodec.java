@@ -28,7 +28,7 @@ import java.lang.reflect.RecordComponent;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Converts a node's status to {@code admin.proto} messages. */
+/// Converts a node's status to `admin.proto` messages.
 final class StatusCodec {
   private StatusCodec() {}
 
@@ -66,7 +66,7 @@ final class StatusCodec {
     return view.build();
   }
 
-  /** The CLI removes the start of a halt's text, to group the nodes by the reason. */
+  /// The CLI removes the start of a halt's text, to group the nodes by the reason.
   private static void addTrouble(GroupView.Builder view, NodeStatus status) {
     if (status.haltedBecause() != null) {
       view.setTroubleCode("ended").setTrouble("the node has halted: " + status.haltedBecause());

@@ -8,10 +8,8 @@ import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 
-/**
- * Exposes the backup chunks that follow a restore request as a blocking stream for one reader. It
- * requests the next chunk from gRPC only after the previous one is consumed.
- */
+/// Exposes the backup chunks that follow a restore request as a blocking stream for one reader. It
+/// requests the next chunk from gRPC only after the previous one is consumed.
 final class UploadInputStream extends InputStream {
   private final Runnable requestNext;
   private final BlockingQueue<Optional<byte[]>> messages = new LinkedBlockingQueue<>();
@@ -27,7 +25,7 @@ final class UploadInputStream extends InputStream {
     messages.add(Optional.of(message));
   }
 
-  /** Signals the end of input: either the upload is complete, or the call has ended. */
+  /// Signals the end of input: either the upload is complete, or the call has ended.
   void end(boolean complete) {
     if (complete) {
       uploadComplete = true;

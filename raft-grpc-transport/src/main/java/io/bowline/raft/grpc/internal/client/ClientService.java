@@ -29,17 +29,15 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The server side of one client's stream or lane. It receives batches of requests and sends batches
- * of replies in any order. If the client stops reading replies, this class stops reading requests,
- * which bounds memory use.
- *
- * <p>gRPC callbacks run on the connection's event loop. Replies may be sent from any thread.
- */
+/// The server side of one client's stream or lane. It receives batches of requests and sends
+/// batches of replies in any order. If the client stops reading replies, this class stops reading
+/// requests, which bounds memory use.
+///
+/// gRPC callbacks run on the connection's event loop. Replies may be sent from any thread.
 final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientReply> {
-  /** Carries the batches of one client: a whole gRPC stream, or one lane of a shared stream. */
+  /// Carries the batches of one client: a whole gRPC stream, or one lane of a shared stream.
   interface Call {
-    /** Asks for the next batch. Runs on the connection's event loop. */
+    /// Asks for the next batch. Runs on the connection's event loop.
     void requestNext();
 
     boolean isReady();
@@ -81,10 +79,8 @@ final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientRepl
     this.unsent = inbound.connection.account().newUnsentBytes();
   }
 
-  /**
-   * Returns the name that identifies the caller as the owner of its client sessions: {@code
-   * role/name}, or a hash of that text if a session cannot store it as a name.
-   */
+  /// Returns the name that identifies the caller as the owner of its client sessions: `role/name`,
+  /// or a hash of that text if a session cannot store it as a name.
   private static String sessionName(Caller caller) {
     String plain = caller.role().name().toLowerCase(Locale.ROOT) + "/" + caller.name();
     return SessionOpening.isName(plain)
@@ -98,7 +94,7 @@ final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientRepl
         caller.name());
   }
 
-  /** Handles a batch that follows the hello. Throws IOException if it is malformed. */
+  /// Handles a batch that follows the hello. Throws IOException if it is malformed.
   void onBatch(EncodedBatch batch) throws IOException {
     ClientRequestCodec.Received received = ClientRequestCodec.decode(batch);
     if (received.hello() != null) {
@@ -111,11 +107,9 @@ final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientRepl
     flowControl.onMessage(received, bytes);
   }
 
-  /**
-   * Refuses the requests that wait in a paused lane while the host is short of memory for them.
-   * Each lane's window is bounded, but their sum is not, and pausing the shared connection would
-   * stop healthy groups too. A client that does not read its replies gets no further ones.
-   */
+  /// Refuses the requests that wait in a paused lane while the host is short of memory for them.
+  /// Each lane's window is bounded, but their sum is not, and pausing the shared connection would
+  /// stop healthy groups too. A client that does not read its replies gets no further ones.
   void shedWaitingRequests() {
     boolean refusedSome = true;
     while (refusedSome) {
@@ -150,10 +144,8 @@ final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientRepl
     }
   }
 
-  /**
-   * Returns the authorized requests and refuses the rest. Unauthorized requests never reach the
-   * host, whether or not it serves their group.
-   */
+  /// Returns the authorized requests and refuses the rest. Unauthorized requests never reach the
+  /// host, whether or not it serves their group.
   private List<ClientRequest> filterAuthorized(List<ClientRequest> requests) {
     List<ClientRequest> allowed = new ArrayList<>(requests.size());
     List<ClientReply> refused = new ArrayList<>(0);
@@ -176,7 +168,7 @@ final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientRepl
     return allowed;
   }
 
-  /** Closes this stream after an unexpected exception. Other streams are unaffected. */
+  /// Closes this stream after an unexpected exception. Other streams are unaffected.
   @Override
   public void onFailure(Throwable why) {
     String reason = NetworkInputChecks.sanitize(why.toString());
@@ -250,10 +242,8 @@ final class ClientService implements ReplySink, StreamSendBuffer.Sink<ClientRepl
     flowControl.onReplies(served, refused);
   }
 
-  /**
-   * Replaces each reply that exceeds the client's size limit with an {@code Unknown} outcome. The
-   * request was executed, but its real reply would make the client fail the whole stream.
-   */
+  /// Replaces each reply that exceeds the client's size limit with an `Unknown` outcome. The
+  /// request was executed, but its real reply would make the client fail the whole stream.
   private List<ClientReply> replaceOversized(List<ClientReply> replies) {
     int limit = maxReplyBytes;
     for (ClientReply reply : replies) {

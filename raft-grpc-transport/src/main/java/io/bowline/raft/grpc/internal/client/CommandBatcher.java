@@ -7,26 +7,22 @@ import java.util.List;
 import java.util.SequencedSet;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Decides when the streams of one connection hold commands back to send them as a batch.
- *
- * <p>Commands that are spread over many groups reach each stream one at a time, and each message
- * costs its group a whole round of replication. While many streams are waiting for replies, a
- * stream therefore holds new commands until its previous message is answered, as in Nagle's
- * algorithm. A stream with nothing in flight never waits, and no stream waits for another's reply.
- *
- * <p>Thread-safe.
- */
+/// Decides when the streams of one connection hold commands back to send them as a batch.
+///
+/// Commands that are spread over many groups reach each stream one at a time, and each message
+/// costs its group a whole round of replication. While many streams are waiting for replies, a
+/// stream therefore holds new commands until its previous message is answered, as in Nagle's
+/// algorithm. A stream with nothing in flight never waits, and no stream waits for another's reply.
+///
+/// Thread-safe.
 final class CommandBatcher {
-  /** With fewer streams waiting for replies, commands are pipelined without delay. */
+  /// With fewer streams waiting for replies, commands are pipelined without delay.
   static final int MIN_BUSY_STREAMS = 8;
 
-  /** Limits the added latency when a reply is slow or lost. */
+  /// Limits the added latency when a reply is slow or lost.
   static final long MAX_HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /**
-   * If even the fastest command takes longer, the cause is distance, which batching cannot cure.
-   */
+  /// If even the fastest command takes longer, the cause is distance, which batching cannot cure.
   static final long MAX_FASTEST_ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final Scheduler timer;
@@ -41,12 +37,12 @@ final class CommandBatcher {
     this.timer = timer;
   }
 
-  /** Adds a stream. The timer runs {@code resume} when the stream must send its held commands. */
+  /// Adds a stream. The timer runs `resume` when the stream must send its held commands.
   Gate newGate(Runnable resume) {
     return new Gate(resume);
   }
 
-  /** Resumes the streams that have waited for the maximum time. One timer serves all streams. */
+  /// Resumes the streams that have waited for the maximum time. One timer serves all streams.
   private void resumeOverdue() {
     List<Gate> overdue;
     synchronized (this) {
@@ -67,7 +63,7 @@ final class CommandBatcher {
     }
   }
 
-  /** The state of one stream. */
+  /// The state of one stream.
   final class Gate {
     private final Runnable resume;
 
@@ -82,7 +78,7 @@ final class CommandBatcher {
       this.resume = resume;
     }
 
-    /** Records that the stream is about to send commands, of which the last has this ID. */
+    /// Records that the stream is about to send commands, of which the last has this ID.
     void onSending(long lastId) {
       synchronized (CommandBatcher.this) {
         // Until a round has proved fast, let each measurement finish.
@@ -95,7 +91,7 @@ final class CommandBatcher {
       }
     }
 
-    /** Opens the gate if the awaited reply has arrived. */
+    /// Opens the gate if the awaited reply has arrived.
     void onReplies(List<ClientReply> replies) {
       if (!busy) {
         return;
@@ -113,7 +109,7 @@ final class CommandBatcher {
       }
     }
 
-    /** Returns whether the stream should keep its queued commands for now. */
+    /// Returns whether the stream should keep its queued commands for now.
     boolean tryHold() {
       if (busy && !holds) {
         synchronized (CommandBatcher.this) {
@@ -127,7 +123,7 @@ final class CommandBatcher {
       return holds;
     }
 
-    /** Lets the stream's next message pass. The caller must then send any queued requests. */
+    /// Lets the stream's next message pass. The caller must then send any queued requests.
     void open() {
       if (busy) {
         synchronized (CommandBatcher.this) {

@@ -9,11 +9,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A connection that is dialled on another thread, because dialling calls the application's token
- * supplier. If that blocked the client's event loop, no call of the client could time out.
- * Thread-safe.
- */
+/// A connection that is dialled on another thread, because dialling calls the application's token
+/// supplier. If that blocked the client's event loop, no call of the client could time out.
+/// Thread-safe.
 public final class DeferredConnection implements ClientTransport.Connection, Runnable {
   private final ThreadPoolExecutor executor;
   private final ClientTransport.Listener listener;
@@ -29,22 +27,20 @@ public final class DeferredConnection implements ClientTransport.Connection, Run
     this.dialer = dialer;
   }
 
-  /** Opens the real connection. */
+  /// Opens the real connection.
   public interface Dialer {
-    /** Must pass the connection to {@code beforeEvents} before it can report any event. */
+    /// Must pass the connection to `beforeEvents` before it can report any event.
     void dial(Consumer<ClientTransport.Connection> beforeEvents);
   }
 
-  /**
-   * The queue of an executor without core threads, which takes its tasks with a timed poll. Dials
-   * are served in order, except in a long and old queue. There every second dial is the newest,
-   * because the oldest may be closed by its client before or soon after it gets its token. The
-   * others stay in order, or a client's redials of a dead address would starve its dial of the
-   * leader.
-   */
+  /// The queue of an executor without core threads, which takes its tasks with a timed poll. Dials
+  /// are served in order, except in a long and old queue. There every second dial is the newest,
+  /// because the oldest may be closed by its client before or soon after it gets its token. The
+  /// others stay in order, or a client's redials of a dead address would starve its dial of the
+  /// leader.
   @SuppressWarnings("serial")
   public static final class DialQueue extends LinkedBlockingDeque<Runnable> {
-    /** With default settings, a client counts a dial of this age as failed, and queues another. */
+    /// With default settings, a client counts a dial of this age as failed, and queues another.
     private static final long OLD_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final int LONG_QUEUE = 4;
@@ -61,7 +57,7 @@ public final class DeferredConnection implements ClientTransport.Connection, Run
     }
   }
 
-  /** Queues the dial on the executor and returns at once. */
+  /// Queues the dial on the executor and returns at once.
   public static DeferredConnection start(
       ThreadPoolExecutor executor, ClientTransport.Listener listener, Dialer dialer) {
     DeferredConnection connection = new DeferredConnection(executor, listener, dialer);

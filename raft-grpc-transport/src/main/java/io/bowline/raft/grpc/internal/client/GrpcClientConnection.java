@@ -30,29 +30,23 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
-/**
- * One client's logical stream to one node, carried by a {@link LaneMultiplexer}. Many requests can
- * be in flight, and replies are matched by request ID and may arrive in any order, so a slow
- * command does not delay others. Thread-safe.
- */
+/// One client's logical stream to one node, carried by a [LaneMultiplexer]. Many requests can be in
+/// flight, and replies are matched by request ID and may arrive in any order, so a slow command
+/// does not delay others. Thread-safe.
 public final class GrpcClientConnection
     implements LaneMultiplexer.Listener,
         ClientTransport.Connection,
         StreamSendBuffer.Sink<ClientRequest> {
 
-  /**
-   * If a stream closes after waiting at least this long, and nothing arrived on its shared channel
-   * in that time, the channel is presumed dead and is not reused.
-   */
+  /// If a stream closes after waiting at least this long, and nothing arrived on its shared channel
+  /// in that time, the channel is presumed dead and is not reused.
   private static final long MIN_SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /**
-   * A message up to this size fits in one HTTP/2 frame, so it does not count towards the channel's
-   * limit on unsent bytes.
-   */
+  /// A message up to this size fits in one HTTP/2 frame, so it does not count towards the channel's
+  /// limit on unsent bytes.
   private static final int SMALL_MESSAGE_BYTES = 16 << 10;
 
-  /** The collaborators and limits that all connections of one client transport share. */
+  /// The collaborators and limits that all connections of one client transport share.
   public record Context(
       ClientChannelPool channels,
       AccessControl accessControl,
@@ -66,7 +60,7 @@ public final class GrpcClientConnection
   private final ClientTransport.Listener listener;
   private final ClientChannelPool.SharedChannel sharedChannel;
 
-  /** The requests that go out with the hello. */
+  /// The requests that go out with the hello.
   private final List<ClientRequest> firstRequests;
 
   private final LaneMultiplexer.Lane lane;
@@ -79,10 +73,8 @@ public final class GrpcClientConnection
   private volatile boolean open;
   private volatile int maxRequestBytes;
 
-  /**
-   * When this stream began waiting for a response: the time of its first send after the shared
-   * channel last received a message. Used to detect a dead connection.
-   */
+  /// When this stream began waiting for a response: the time of its first send after the shared
+  /// channel last received a message. Used to detect a dead connection.
   private volatile long waitingSinceNanos = System.nanoTime();
 
   public GrpcClientConnection(
@@ -168,10 +160,8 @@ public final class GrpcClientConnection
     }
   }
 
-  /**
-   * Stops new streams from using the shared channel if it has received nothing since this stream
-   * began waiting for a response. Its TCP connection may have died without any error.
-   */
+  /// Stops new streams from using the shared channel if it has received nothing since this stream
+  /// began waiting for a response. Its TCP connection may have died without any error.
   private void retireIfSilent() {
     long asked = waitingSinceNanos;
     if (sharedChannel.isSilentSince(asked) && System.nanoTime() - asked >= MIN_SILENCE_NANOS) {
@@ -263,10 +253,8 @@ public final class GrpcClientConnection
     return true;
   }
 
-  /**
-   * Refuses oversized requests locally and sends the rest. An oversized message would make the node
-   * close the whole stream.
-   */
+  /// Refuses oversized requests locally and sends the rest. An oversized message would make the
+  /// node close the whole stream.
   private boolean sendExceptOversized(List<ClientRequest> batch) {
     List<ClientRequest> small = new ArrayList<>(batch.size());
     List<ClientReply> refused = new ArrayList<>(1);
@@ -326,9 +314,7 @@ public final class GrpcClientConnection
     }
   }
 
-  /**
-   * Records how many of this stream's bytes gRPC is buffering, and resumes any unblocked streams.
-   */
+  /// Records how many of this stream's bytes gRPC is buffering, and resumes any unblocked streams.
   private void setUnsentBytes(long bytes) {
     if (bytes != 0 || unsent.get() != 0) {
       sharedChannel
@@ -337,7 +323,7 @@ public final class GrpcClientConnection
     }
   }
 
-  /** Cancels this stream after an unexpected exception. Other streams are unaffected. */
+  /// Cancels this stream after an unexpected exception. Other streams are unaffected.
   @Override
   public void onFailure(Throwable why) {
     lane.cancel("requests could not be sent: " + NetworkInputChecks.sanitize(why.toString()), why);

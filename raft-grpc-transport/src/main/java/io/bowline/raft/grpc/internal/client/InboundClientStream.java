@@ -24,12 +24,10 @@ import io.grpc.Status;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The server side of a client stream. It answers the hello, and passes later messages to a {@link
- * LaneDemultiplexer} if the client asked to share the stream, or else to one {@link ClientService}.
- *
- * <p>gRPC callbacks run on the connection's event loop.
- */
+/// The server side of a client stream. It answers the hello, and passes later messages to a
+/// [LaneDemultiplexer] if the client asked to share the stream, or else to one [ClientService].
+///
+/// gRPC callbacks run on the connection's event loop.
 public final class InboundClientStream extends ServerCall.Listener<byte[]>
     implements ClientService.Call {
   private final TransportContext context;

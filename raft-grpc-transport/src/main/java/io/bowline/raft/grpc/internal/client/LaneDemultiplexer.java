@@ -25,22 +25,20 @@ import java.util.Queue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
-/**
- * Serves the lanes of a shared client stream. Each lane is admitted like a stream and has its own
- * {@link ClientService}. The batches of a paused lane wait here, within its {@link LaneWindow},
- * unless the host is short of memory.
- *
- * <p>Confined to the connection's event loop, except that lanes send and close from any thread.
- * Replies that are queued before the event loop gets to them leave as one message.
- */
+/// Serves the lanes of a shared client stream. Each lane is admitted like a stream and has its own
+/// [ClientService]. The batches of a paused lane wait here, within its [LaneWindow], unless the
+/// host is short of memory.
+///
+/// Confined to the connection's event loop, except that lanes send and close from any thread.
+/// Replies that are queued before the event loop gets to them leave as one message.
 final class LaneDemultiplexer {
-  /** With more unsent control frames, the client is not reading, so reading from it pauses too. */
+  /// With more unsent control frames, the client is not reading, so reading from it pauses too.
   private static final int MAX_UNSENT_CONTROLS = 16;
 
-  /** Estimated heap size of an unsent control frame. */
+  /// Estimated heap size of an unsent control frame.
   private static final int CONTROL_BYTES = 512;
 
-  /** The requests in a hello need no credit, so they must be small. */
+  /// The requests in a hello need no credit, so they must be small.
   private static final int MAX_FIRST_REQUEST_BYTES = 1 << 10;
 
   private final TransportContext context;
@@ -69,7 +67,7 @@ final class LaneDemultiplexer {
     this.writer = new LaneWriter(call::isReady, call::sendMessage, fail);
   }
 
-  /** Opens lane 0 for the client that opened the stream, and starts reading. */
+  /// Opens lane 0 for the client that opened the stream, and starts reading.
   void start(ClientHello hello) throws IOException {
     Lane lane = new Lane(0, stream.openFirstLane(), hello);
     lanes.put(0L, lane);
@@ -78,7 +76,7 @@ final class LaneDemultiplexer {
     readNext();
   }
 
-  /** Tells all lanes that a message is arriving, with a credit of 0. */
+  /// Tells all lanes that a message is arriving, with a credit of 0.
   private void reportProgress() {
     if (unsentControls == 0) {
       sendControl(0, LaneControl.newBuilder().setCredit(0));
@@ -156,7 +154,7 @@ final class LaneDemultiplexer {
     }
   }
 
-  /** Stops delivering requests and sending replies, because the stream is about to close. */
+  /// Stops delivering requests and sending replies, because the stream is about to close.
   void stop() {
     stopped = true;
     writer.close();
@@ -176,7 +174,7 @@ final class LaneDemultiplexer {
     private final LaneCredit credits = new LaneCredit(context.nanoTime());
     private final Queue<EncodedBatch> waiting = new ArrayDeque<>(1);
 
-    /** The cost of the batches that were delivered since the last credit. */
+    /// The cost of the batches that were delivered since the last credit.
     private int deliveredBytes;
 
     private boolean requested = true;
@@ -283,7 +281,7 @@ final class LaneDemultiplexer {
       }
     }
 
-    /** Ends the lane. It counts against the budgets until its last batch is flushed. */
+    /// Ends the lane. It counts against the budgets until its last batch is flushed.
     void end() {
       synchronized (this) {
         ended = true;

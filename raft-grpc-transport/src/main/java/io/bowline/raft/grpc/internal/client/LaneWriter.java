@@ -9,12 +9,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
-/**
- * Joins the frames of all lanes of a shared stream into gRPC messages.
- *
- * <p>A lane submits its next batch only after the previous one is flushed. That bounds the queue
- * and makes busy lanes take turns. Thread-safe.
- */
+/// Joins the frames of all lanes of a shared stream into gRPC messages.
+///
+/// A lane submits its next batch only after the previous one is flushed. That bounds the queue and
+/// makes busy lanes take turns. Thread-safe.
 final class LaneWriter implements StreamSendBuffer.Sink<LaneCodec.Outgoing> {
   private final BooleanSupplier ready;
   private final Consumer<OutgoingMessage> send;
@@ -34,7 +32,7 @@ final class LaneWriter implements StreamSendBuffer.Sink<LaneCodec.Outgoing> {
             this);
   }
 
-  /** Queues a frame for the next {@link #drain}. */
+  /// Queues a frame for the next [#drain].
   void enqueue(LaneCodec.Outgoing frame) {
     buffer.enqueue(List.of(frame));
   }
@@ -43,7 +41,7 @@ final class LaneWriter implements StreamSendBuffer.Sink<LaneCodec.Outgoing> {
     buffer.drain();
   }
 
-  /** Runs the work and then sends its frames together. Only for the stream's gRPC callbacks. */
+  /// Runs the work and then sends its frames together. Only for the stream's gRPC callbacks.
   void batch(Runnable work) {
     buffer.hold();
     try {
@@ -53,7 +51,7 @@ final class LaneWriter implements StreamSendBuffer.Sink<LaneCodec.Outgoing> {
     }
   }
 
-  /** Notifies the lanes whose frames gRPC has flushed, and sends the next message. */
+  /// Notifies the lanes whose frames gRPC has flushed, and sends the next message.
   void onReady() {
     batch(() -> {
       for (var frames = unflushed.poll(); frames != null; frames = unflushed.poll()) {

@@ -11,21 +11,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
-/**
- * Applies backpressure to one client stream. The host's limit on unanswered requests is divided
- * among the active streams, and this class delivers requests only up to this stream's part. The
- * rest of the current message waits here, and later messages wait in gRPC's flow-control window.
- * Excess requests are delayed because refusing one costs as much as serving it.
- */
+/// Applies backpressure to one client stream. The host's limit on unanswered requests is divided
+/// among the active streams, and this class delivers requests only up to this stream's part. The
+/// rest of the current message waits here, and later messages wait in gRPC's flow-control window.
+/// Excess requests are delayed because refusing one costs as much as serving it.
 final class RequestFlowControl {
-  /** Estimated heap size of a decoded request. */
+  /// Estimated heap size of a decoded request.
   private static final int REQUEST_BYTES = 160;
 
-  /**
-   * If at least this many requests of a batch are refused, they keep counting against the stream's
-   * limit of unanswered requests for a while. Otherwise a client could flood the node, because
-   * refusals free capacity immediately.
-   */
+  /// If at least this many requests of a batch are refused, they keep counting against the stream's
+  /// limit of unanswered requests for a while. Otherwise a client could flood the node, because
+  /// refusals free capacity immediately.
   private static final int REFUSAL_PENALTY_THRESHOLD = 8;
 
   private static final long REFUSAL_PENALTY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -46,10 +42,8 @@ final class RequestFlowControl {
   private boolean paused;
   private boolean ended;
 
-  /**
-   * Creates the flow control for one stream. {@code read} asks gRPC for the stream's next message.
-   * {@code replyBytes} returns the size of the replies that are waiting to be sent.
-   */
+  /// Creates the flow control for one stream. `read` asks gRPC for the stream's next message.
+  /// `replyBytes` returns the size of the replies that are waiting to be sent.
   RequestFlowControl(
       AcceptedStream inbound,
       TransportLimits limits,
@@ -64,7 +58,7 @@ final class RequestFlowControl {
     this.replyBytes = replyBytes;
   }
 
-  /** Handles a decoded message of the given wire size. Runs on the connection's event loop. */
+  /// Handles a decoded message of the given wire size. Runs on the connection's event loop.
   void onMessage(ClientRequestCodec.Received message, int bytes) {
     waiting = message.requests();
     messageBytes = bytes;
@@ -76,11 +70,9 @@ final class RequestFlowControl {
     }
   }
 
-  /**
-   * Delays a message that opens client sessions until the rate limit of its source address allows
-   * it. If the delay would reach the maximum and the message opens several sessions, the address is
-   * banned as abusive, because RaftClient opens only one session per stream.
-   */
+  /// Delays a message that opens client sessions until the rate limit of its source address allows
+  /// it. If the delay would reach the maximum and the message opens several sessions, the address
+  /// is banned as abusive, because RaftClient opens only one session per stream.
   private void throttleSessionOpens(int openings) {
     long wait =
         inbound.connection.admission.addressLimiter.reserveSessionOpens(
@@ -123,10 +115,8 @@ final class RequestFlowControl {
     read.run();
   }
 
-  /**
-   * If the stream is paused, passes the waiting requests to {@code refuser} instead of the host,
-   * and reads on. Returns whether it did. Runs on the connection's event loop.
-   */
+  /// If the stream is paused, passes the waiting requests to `refuser` instead of the host, and
+  /// reads on. Returns whether it did. Runs on the connection's event loop.
   boolean refuseWaiting(Consumer<List<ClientRequest>> refuser) {
     synchronized (this) {
       if (!paused || ended) {
@@ -142,11 +132,9 @@ final class RequestFlowControl {
     return true;
   }
 
-  /**
-   * Returns how many of the wanted requests may be delivered to the host now, and counts them as
-   * unanswered. After a result of 0, {@link #deliverWaiting} runs again when the stream is back
-   * under its limits.
-   */
+  /// Returns how many of the wanted requests may be delivered to the host now, and counts them as
+  /// unanswered. After a result of 0, [#deliverWaiting] runs again when the stream is back under
+  /// its limits.
   private synchronized int reserve(int wanted) {
     int count = Math.min(wanted, share() - inFlight);
     if (ended || count <= 0 || replyBytes.getAsLong() >= limits.clientReplyBytes()) {
@@ -170,10 +158,8 @@ final class RequestFlowControl {
     inFlight += delta;
   }
 
-  /**
-   * Records that requests were served or refused, so that they stop counting towards the stream's
-   * limit on unanswered requests. Thread-safe.
-   */
+  /// Records that requests were served or refused, so that they stop counting towards the stream's
+  /// limit on unanswered requests. Thread-safe.
   void onReplies(int served, int refused) {
     if (refused < REFUSAL_PENALTY_THRESHOLD) {
       resume(served + refused);
@@ -183,10 +169,8 @@ final class RequestFlowControl {
     }
   }
 
-  /**
-   * Subtracts completed requests from the unanswered count. A paused stream resumes once its
-   * unanswered requests and its queued reply bytes are each at most half of their limit.
-   */
+  /// Subtracts completed requests from the unanswered count. A paused stream resumes once its
+  /// unanswered requests and its queued reply bytes are each at most half of their limit.
   private void resume(int completed) {
     synchronized (this) {
       if (ended) {

@@ -7,13 +7,11 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Calls the application's token supplier for the dials of one transport, and backs off while it
- * fails. That backoff is separate from an address's, because a missing token says nothing about the
- * node, whose channel other clients may be using. Owned by the transport's token thread.
- */
+/// Calls the application's token supplier for the dials of one transport, and backs off while it
+/// fails. That backoff is separate from an address's, because a missing token says nothing about
+/// the node, whose channel other clients may be using. Owned by the transport's token thread.
 public final class TokenFetcher {
-  /** The backoff fails every waiting dial, so an occasional failure does not start it. */
+  /// The backoff fails every waiting dial, so an occasional failure does not start it.
   private static final int FAILURES_BEFORE_BACKOFF = 3;
 
   private static final String INVALID_TOKEN =
@@ -32,7 +30,7 @@ public final class TokenFetcher {
     this.retryAtNanos = clock.getAsLong();
   }
 
-  /** Adds a new token to a dial's headers. Returns null, or the reason why there is no token. */
+  /// Adds a new token to a dial's headers. Returns null, or the reason why there is no token.
   public @Nullable String addToken(Metadata headers) {
     if (retryAtNanos - clock.getAsLong() > 0) {
       return lastFailure;

@@ -1,4 +1,4 @@
-/** Owns both ends of the streams between clients and nodes. Not part of the public API. */
+/// Owns both ends of the streams between clients and nodes. Not part of the public API.
 @NullMarked
 package io.bowline.raft.grpc.internal.client;
 

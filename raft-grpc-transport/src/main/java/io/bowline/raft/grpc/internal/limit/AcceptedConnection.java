@@ -14,32 +14,24 @@ import java.util.SequencedSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An incoming connection and the limits that apply to it: handshake deadlines, stream counts, frame
- * rate and memory (docs/operations/security-reference.md). A stream's <em>hello</em> is its first
- * message, which identifies the caller. Stricter limits apply until the first hello.
- *
- * <p>Confined to the connection's event loop unless a method says otherwise.
- */
+/// An incoming connection and the limits that apply to it: handshake deadlines, stream counts,
+/// frame rate and memory (docs/operations/security-reference.md). A stream's *hello* is its first
+/// message, which identifies the caller. Stricter limits apply until the first hello.
+///
+/// Confined to the connection's event loop unless a method says otherwise.
 public final class AcceptedConnection {
   static final Attributes.Key<AcceptedConnection> KEY = Attributes.Key.create("bowline.visit");
 
-  /**
-   * Time that a caller has to identify itself with a hello, the first message of a stream. For the
-   * first stream of a connection, it includes the TLS handshake.
-   */
+  /// Time that a caller has to identify itself with a hello, the first message of a stream. For the
+  /// first stream of a connection, it includes the TLS handshake.
   static final long HELLO_TIMEOUT_SECONDS = 5;
 
-  /**
-   * Maximum open streams that have not yet sent a hello, the first message, which identifies the
-   * caller. Further streams are refused.
-   */
+  /// Maximum open streams that have not yet sent a hello, the first message, which identifies the
+  /// caller. Further streams are refused.
   public static final int MAX_STREAMS_WITHOUT_HELLO = 1_024;
 
-  /**
-   * With this many streams whose replies are piling up, a connection may open no further one. Small
-   * replies burden the garbage collector long before they fill the byte budget.
-   */
+  /// With this many streams whose replies are piling up, a connection may open no further one.
+  /// Small replies burden the garbage collector long before they fill the byte budget.
   public static final int MAX_BACKLOGGED_STREAMS = 128;
 
   private static final long HELLO_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(HELLO_TIMEOUT_SECONDS);
@@ -47,22 +39,20 @@ public final class AcceptedConnection {
   private static final int MAX_RESERVED_POOL_STREAMS = 16;
   private static final long THROTTLE_THRESHOLD_BYTES = 8 << 20;
 
-  /** A write of this size is payload, which Netty writes only as fast as the caller reads. */
+  /// A write of this size is payload, which Netty writes only as fast as the caller reads.
   private static final int MIN_PAYLOAD_WRITE_BYTES = 1 << 10;
 
-  /** Controls the underlying socket and its event loop. */
+  /// Controls the underlying socket and its event loop.
   public interface SocketControl {
-    /** Queues a task on the connection's event loop. Thread-safe. */
+    /// Queues a task on the connection's event loop. Thread-safe.
     void execute(Runnable task);
 
-    /**
-     * Runs a task on the event loop after a delay. Returns an action that cancels it. Thread-safe.
-     */
+    /// Runs a task on the event loop after a delay. Returns an action that cancels it. Thread-safe.
     Runnable schedule(long nanos, Runnable task);
 
     void setReading(boolean on);
 
-    /** Raises the HTTP/2 receive window of a stream, and that of the connection, to this size. */
+    /// Raises the HTTP/2 receive window of a stream, and that of the connection, to this size.
     void widenWindow(int streamId, int bytes);
 
     void close();
@@ -95,10 +85,8 @@ public final class AcceptedConnection {
     return token.origin();
   }
 
-  /**
-   * Returns the tracker of this connection's buffered bytes. It exists only after the first stream
-   * has opened. Thread-safe.
-   */
+  /// Returns the tracker of this connection's buffered bytes. It exists only after the first stream
+  /// has opened. Thread-safe.
   public ConnectionMemoryAccount account() {
     return Objects.requireNonNull(account);
   }
@@ -122,7 +110,7 @@ public final class AcceptedConnection {
                         + " s"));
   }
 
-  /** Records when the remote side's certificate expires. */
+  /// Records when the remote side's certificate expires.
   void setCertificateExpiry(Instant end) {
     certificateExpiry = end;
   }
@@ -152,22 +140,18 @@ public final class AcceptedConnection {
     }
   }
 
-  /**
-   * Closes the connection if the caller has sent too many bytes without identifying itself in a
-   * hello message. Call after gRPC has processed the received bytes.
-   */
+  /// Closes the connection if the caller has sent too many bytes without identifying itself in a
+  /// hello message. Call after gRPC has processed the received bytes.
   void afterRead() {
     if (!helloReceived && bytesBeforeHello > MAX_BYTES_BEFORE_HELLO) {
       close("the caller sent over 64 KiB before a hello (handshake message)");
     }
   }
 
-  /**
-   * Returns whether to slow down reads, because this is a client connection with many bytes
-   * received but not yet delivered to the host. Always false while all clients together exceed
-   * their memory budget: a client that completes no message for five seconds may then be
-   * disconnected, and slowing it down could cause that.
-   */
+  /// Returns whether to slow down reads, because this is a client connection with many bytes
+  /// received but not yet delivered to the host. Always false while all clients together exceed
+  /// their memory budget: a client that completes no message for five seconds may then be
+  /// disconnected, and slowing it down could cause that.
   boolean shouldThrottle() {
     return pool == admission.clients
         && account().receivedBytes() > THROTTLE_THRESHOLD_BYTES
@@ -180,9 +164,7 @@ public final class AcceptedConnection {
     return streams.containsKey(id);
   }
 
-  /**
-   * Registers the stream whose headers are being read. Returns null if a stream limit is reached.
-   */
+  /// Registers the stream whose headers are being read. Returns null if a stream limit is reached.
   @Nullable AcceptedStream openStream(ConnectionResourcePool target, Caller caller)
       throws AccessControl.RejectedException {
     if (pool == null) {
@@ -207,16 +189,14 @@ public final class AcceptedConnection {
     return stream;
   }
 
-  /**
-   * Registers a further lane of a shared client stream. Returns null if a stream limit is reached.
-   */
+  /// Registers a further lane of a shared client stream. Returns null if a stream limit is reached.
   @Nullable AcceptedStream openLane(Caller caller) {
     return !closed && tryAddStream(admission.clients)
         ? new AcceptedStream(this, AcceptedStream.ADDITIONAL_LANE, caller)
         : null;
   }
 
-  /** Charges a lane that failed authentication to the same rate limit as such a stream. */
+  /// Charges a lane that failed authentication to the same rate limit as such a stream.
   void onLaneUnauthenticated() {
     if (!frames.allowFrame(FrameRateLimiter.HEADERS, 0)) {
       admission.addressLimiter.penalize(origin());
@@ -258,11 +238,9 @@ public final class AcceptedConnection {
     scheduleHelloCheck();
   }
 
-  /**
-   * Records that a stream has received its hello, the first message, which identifies the caller.
-   * Returns false if the connection is closed, for example because the host has too many
-   * connections.
-   */
+  /// Records that a stream has received its hello, the first message, which identifies the caller.
+  /// Returns false if the connection is closed, for example because the host has too many
+  /// connections.
   boolean onHello(AcceptedStream stream) {
     awaitingHello.remove(stream);
     if (!helloReceived && !closed) {
@@ -293,10 +271,8 @@ public final class AcceptedConnection {
     return true;
   }
 
-  /**
-   * Closes this connection's streams when the caller's certificate expires. They are closed
-   * gracefully, because a peer would take a connection reset as a sign that this node has crashed.
-   */
+  /// Closes this connection's streams when the caller's certificate expires. They are closed
+  /// gracefully, because a peer would take a connection reset as a sign that this node has crashed.
   private void onCertificateExpired() {
     List.copyOf(streams.values())
         .forEach(stream -> stream.end("the certificate of this connection has expired: reconnect"));
@@ -322,10 +298,8 @@ public final class AcceptedConnection {
 
   // ---- Closing
 
-  /**
-   * Charges a malformed message against the rate limits of this connection and of its source
-   * address. Too many close the connection. Thread-safe.
-   */
+  /// Charges a malformed message against the rate limits of this connection and of its source
+  /// address. Too many close the connection. Thread-safe.
   void onMalformedMessage() {
     admission.addressLimiter.penalize(origin());
     socket.execute(() -> {
@@ -335,11 +309,9 @@ public final class AcceptedConnection {
     });
   }
 
-  /**
-   * Closes a connection that makes no progress while it holds more than its fair share of an
-   * exhausted memory budget. The address is not banned, because flow control allowed those bytes.
-   * Thread-safe.
-   */
+  /// Closes a connection that makes no progress while it holds more than its fair share of an
+  /// exhausted memory budget. The address is not banned, because flow control allowed those bytes.
+  /// Thread-safe.
   private void evictStalled() {
     socket.execute(() ->
         close(
@@ -347,11 +319,9 @@ public final class AcceptedConnection {
                 + "completing messages or reading replies"));
   }
 
-  /**
-   * Closes the connection and temporarily bans its source address. Peers and operators that have
-   * completed the handshake are only disconnected, because a mistaken ban would cut a member off
-   * from its group.
-   */
+  /// Closes the connection and temporarily bans its source address. Peers and operators that have
+  /// completed the handshake are only disconnected, because a mistaken ban would cut a member off
+  /// from its group.
   private void closeForAbuse(String reason) {
     if (helloReceived && pool == admission.reservedPool) {
       close(reason);
@@ -360,7 +330,7 @@ public final class AcceptedConnection {
     }
   }
 
-  /** Closes the connection and temporarily bans its address. Only for clearly abusive behavior. */
+  /// Closes the connection and temporarily bans its address. Only for clearly abusive behavior.
   public void ban(String reason) {
     if (!closed) {
       admission.addressLimiter.ban(origin());
@@ -376,7 +346,7 @@ public final class AcceptedConnection {
     }
   }
 
-  /** Releases all resources after the socket has closed. Called once. */
+  /// Releases all resources after the socket has closed. Called once.
   void onSocketClosed() {
     admission.addressLimiter.release(token);
     closed = true;

@@ -5,17 +5,13 @@ import io.bowline.raft.grpc.internal.net.SlowMessageTracer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One stream or lane of an {@link AcceptedConnection}: its authenticated caller and the received
- * bytes charged to it. Confined to the connection's event loop.
- */
+/// One stream or lane of an [AcceptedConnection]: its authenticated caller and the received bytes
+/// charged to it. Confined to the connection's event loop.
 public final class AcceptedStream {
-  /** Size of gRPC's message prefix: the compression flag and the length. */
+  /// Size of gRPC's message prefix: the compression flag and the length.
   private static final int PREFIX_BYTES = 5;
 
-  /**
-   * The ID of a lane that counts against the stream limits, but has no HTTP/2 stream of its own.
-   */
+  /// The ID of a lane that counts against the stream limits, but has no HTTP/2 stream of its own.
   static final int ADDITIONAL_LANE = -1;
 
   public final AcceptedConnection connection;
@@ -35,15 +31,13 @@ public final class AcceptedStream {
     this.caller = caller;
   }
 
-  /**
-   * Returns the first lane of this stream, which uses the stream's caller and its place in the
-   * budget.
-   */
+  /// Returns the first lane of this stream, which uses the stream's caller and its place in the
+  /// budget.
   public AcceptedStream openFirstLane() {
     return new AcceptedStream(connection, id, caller);
   }
 
-  /** Releases the resources of a lane. Call it once. */
+  /// Releases the resources of a lane. Call it once.
   public void closeLane() {
     release();
     if (id == ADDITIONAL_LANE) {
@@ -55,12 +49,12 @@ public final class AcceptedStream {
     return System.nanoTime() - openedNanos;
   }
 
-  /** Sets the callback that closes the stream gracefully with a reason. */
+  /// Sets the callback that closes the stream gracefully with a reason.
   public void setCloseHandler(Consumer<String> handler) {
     closeHandler = handler;
   }
 
-  /** Sets a callback that runs repeatedly while one message is arriving slowly. */
+  /// Sets a callback that runs repeatedly while one message is arriving slowly.
   public void setSlowMessageHandler(Runnable handler) {
     slowMessages = new SlowMessageTracer(handler);
   }
@@ -76,19 +70,15 @@ public final class AcceptedStream {
     closeHandler.accept(reason);
   }
 
-  /**
-   * Records that the stream's first message, which identifies the caller, has arrived. Returns
-   * false if the connection was closed because the host has too many.
-   */
+  /// Records that the stream's first message, which identifies the caller, has arrived. Returns
+  /// false if the connection was closed because the host has too many.
   public boolean onHello() {
     return connection.onHello(this);
   }
 
-  /**
-   * Raises the stream's HTTP/2 receive window, once. gRPC's own tuning would take 80 round trips to
-   * reach its limit of 8 MiB. gRPC refills a window when half is used, so the caller can keep at
-   * least half of it in flight. Received bytes count against the pool whatever the window.
-   */
+  /// Raises the stream's HTTP/2 receive window, once. gRPC's own tuning would take 80 round trips
+  /// to reach its limit of 8 MiB. gRPC refills a window when half is used, so the caller can keep
+  /// at least half of it in flight. Received bytes count against the pool whatever the window.
   public void widenWindow(int bytes) {
     if (!isWidened) {
       isWidened = true;
@@ -96,7 +86,7 @@ public final class AcceptedStream {
     }
   }
 
-  /** Charges received bytes to the connection's memory budget. A negative count releases them. */
+  /// Charges received bytes to the connection's memory budget. A negative count releases them.
   public void addReceived(long bytes) {
     if (!released) {
       received += bytes;
@@ -104,10 +94,8 @@ public final class AcceptedStream {
     }
   }
 
-  /**
-   * Stops counting a message against the connection's memory budget, because gRPC has delivered it
-   * to the service.
-   */
+  /// Stops counting a message against the connection's memory budget, because gRPC has delivered it
+  /// to the service.
   void onDelivered(int length) {
     addReceived(-(length + PREFIX_BYTES));
     connection.account().recordProgress();
@@ -116,10 +104,8 @@ public final class AcceptedStream {
     }
   }
 
-  /**
-   * Sets how much memory the service still holds for messages from this stream, so that it counts
-   * against the connection's memory budget. Replaces the previous value.
-   */
+  /// Sets how much memory the service still holds for messages from this stream, so that it counts
+  /// against the connection's memory budget. Replaces the previous value.
   public void setRetainedBytes(long bytes) {
     if (bytes != retainedBytes) {
       addReceived(bytes - retainedBytes);

@@ -11,23 +11,20 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/**
- * Limits connections, streams and new sessions per remote address.
- *
- * <p>A new connection takes a token from a token bucket. It gives the token back when it completes
- * the handshake by sending a hello message. The tokens therefore bound the rate of connections that
- * never complete one. Pending handshakes are also limited by count, because each holds a file
- * descriptor.
- *
- * <p>An address becomes <em>known</em> after it completes a handshake, or after this host connects
- * to a peer there. Known addresses use a separate bucket that unknown addresses cannot drain.
- * Thread-safe.
- */
+/// Limits connections, streams and new sessions per remote address.
+///
+/// A new connection takes a token from a token bucket. It gives the token back when it completes
+/// the handshake by sending a hello message. The tokens therefore bound the rate of connections
+/// that never complete one. Pending handshakes are also limited by count, because each holds a file
+/// descriptor.
+///
+/// An address becomes *known* after it completes a handshake, or after this host connects to a peer
+/// there. Known addresses use a separate bucket that unknown addresses cannot drain. Thread-safe.
 public final class AddressRateLimiter {
   static final long BAN_SECONDS = 30;
   static final int SESSION_OPENS_PER_SECOND = 1_000;
 
-  /** Token bucket capacity for one address. The refill rates below are in tokens per second. */
+  /// Token bucket capacity for one address. The refill rates below are in tokens per second.
   private static final int TOKENS_PER_ADDRESS = 64;
 
   private static final int ALL_KNOWN_TOKENS = 256;
@@ -37,28 +34,22 @@ public final class AddressRateLimiter {
   private static final double KNOWN_RATE = 20;
   private static final double ALL_KNOWN_RATE = 100;
 
-  /**
-   * Number of connection tokens that an address has when it is first seen. It is low because each
-   * token allows a connection, which may cost a TLS handshake.
-   */
+  /// Number of connection tokens that an address has when it is first seen. It is low because each
+  /// token allows a connection, which may cost a TLS handshake.
   private static final int INITIAL_TOKENS = 16;
 
   private static final int MALFORMED_PENALTY_TOKENS = 8;
 
-  /**
-   * Longest delay that the rate limit assigns to a request to open a client session. A request that
-   * would have to wait longer gets no reservation.
-   */
+  /// Longest delay that the rate limit assigns to a request to open a client session. A request
+  /// that would have to wait longer gets no reservation.
   public static final long MAX_SESSION_BACKLOG_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private static final long NANOS_PER_SESSION_OPEN =
       TimeUnit.SECONDS.toNanos(1) / SESSION_OPENS_PER_SECOND;
   private static final long SESSION_BURST_NANOS = 256 * NANOS_PER_SESSION_OPEN;
 
-  /**
-   * The limiter's state for one IPv4 address or one IPv6 /64 prefix, which a single machine may
-   * own.
-   */
+  /// The limiter's state for one IPv4 address or one IPv6 /64 prefix, which a single machine may
+  /// own.
   public static final class Origin {
     public final String name;
     private final TokenBucket tokens;
@@ -78,19 +69,15 @@ public final class AddressRateLimiter {
     }
   }
 
-  /**
-   * The rate-limit token that a new connection holds during its handshake. It records the source
-   * address and the shared bucket, which are refunded when the handshake completes.
-   */
+  /// The rate-limit token that a new connection holds during its handshake. It records the source
+  /// address and the shared bucket, which are refunded when the handshake completes.
   record Token(long id, Origin origin, TokenBucket sharedBucket) {}
 
   private final TransportBudget budget;
   private final LongSupplier clock;
 
-  /**
-   * Factor for the refill rates of the token buckets. It is 10 without TLS, because accepting a
-   * connection then costs about a tenth as much.
-   */
+  /// Factor for the refill rates of the token buckets. It is 10 without TLS, because accepting a
+  /// connection then costs about a tenth as much.
   private final double rateMultiplier;
 
   private final SequencedMap<String, Origin> known = new LinkedHashMap<>(16, 0.75f, true);
@@ -117,9 +104,7 @@ public final class AddressRateLimiter {
         : HexFormat.of().formatHex(bytes, 0, 8).replaceAll("(....)", "$1:") + ":/64";
   }
 
-  /**
-   * Takes a token for a new connection. Throws if the address is banned or no token is available.
-   */
+  /// Takes a token for a new connection. Throws if the address is banned or no token is available.
   synchronized Token admit(String address) throws AccessControl.RejectedException {
     Origin origin = origin(address);
     long now = clock.getAsLong();
@@ -147,7 +132,7 @@ public final class AddressRateLimiter {
     return token;
   }
 
-  /** Stops counting a connection as a pending handshake. May be called repeatedly. */
+  /// Stops counting a connection as a pending handshake. May be called repeatedly.
   synchronized void release(Token token) {
     if (pendingKnown.remove(token) || pendingUnknown.remove(token)) {
       token.origin().pendingHandshakes--;
@@ -171,10 +156,8 @@ public final class AddressRateLimiter {
     }
   }
 
-  /**
-   * Refunds the rate-limit token of a connection that has completed its handshake. Its address now
-   * counts as known, so floods from unknown addresses cannot lock it out.
-   */
+  /// Refunds the rate-limit token of a connection that has completed its handshake. Its address now
+  /// counts as known, so floods from unknown addresses cannot lock it out.
   synchronized void onHello(Token token) {
     release(token);
     token.origin().tokens.add(1);
@@ -182,10 +165,8 @@ public final class AddressRateLimiter {
     markKnown(token.origin());
   }
 
-  /**
-   * Marks an address as known, because this host has connected to a peer there. Known addresses
-   * have their own token bucket, which floods from other addresses cannot drain.
-   */
+  /// Marks an address as known, because this host has connected to a peer there. Known addresses
+  /// have their own token bucket, which floods from other addresses cannot drain.
   public synchronized void markKnown(String address) {
     markKnown(origin(address));
   }
@@ -199,14 +180,12 @@ public final class AddressRateLimiter {
     }
   }
 
-  /** Deducts tokens from an address that sent a malformed message. */
+  /// Deducts tokens from an address that sent a malformed message.
   synchronized void penalize(Origin origin) {
     origin.tokens.add(-MALFORMED_PENALTY_TOKENS);
   }
 
-  /**
-   * Temporarily rejects new connections from an abusive address. Existing connections stay open.
-   */
+  /// Temporarily rejects new connections from an abusive address. Existing connections stay open.
   synchronized void ban(Origin origin) {
     origin.bannedUntilNanos = clock.getAsLong() + TimeUnit.SECONDS.toNanos(BAN_SECONDS);
     origin.isKnown = false;
@@ -215,31 +194,25 @@ public final class AddressRateLimiter {
     putBounded(unknown, origin);
   }
 
-  /**
-   * Adds 1 or -1 to the address's client connection count. Returns false if that would exceed the
-   * per-address limit.
-   */
+  /// Adds 1 or -1 to the address's client connection count. Returns false if that would exceed the
+  /// per-address limit.
   synchronized boolean tryAddConnections(Origin origin, int delta) {
     boolean fits = origin.connections + delta <= budget.connections() / 4;
     origin.connections += fits ? delta : 0;
     return fits;
   }
 
-  /**
-   * Adds 1 or -1 to the address's client stream count. Returns false if that would exceed the
-   * per-address limit.
-   */
+  /// Adds 1 or -1 to the address's client stream count. Returns false if that would exceed the
+  /// per-address limit.
   synchronized boolean tryAddStreams(Origin origin, int delta) {
     boolean fits = origin.streams + delta <= budget.streams() / 4 * 3;
     origin.streams += fits ? delta : 0;
     return fits;
   }
 
-  /**
-   * Applies the address's rate limit to {@code count} requests to open a client session. Reserves a
-   * time for them and returns the nanoseconds until that time, so that callers need not poll. If
-   * the wait would be too long, reserves nothing and returns {@link #MAX_SESSION_BACKLOG_NANOS}.
-   */
+  /// Applies the address's rate limit to `count` requests to open a client session. Reserves a time
+  /// for them and returns the nanoseconds until that time, so that callers need not poll. If the
+  /// wait would be too long, reserves nothing and returns [#MAX_SESSION_BACKLOG_NANOS].
   public synchronized long reserveSessionOpens(Origin origin, int count) {
     long now = clock.getAsLong();
     long wait =

@@ -5,18 +5,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tracks the bytes that one accepted connection holds in its {@link ConnectionResourcePool}, and
- * pauses or resumes reads on its socket accordingly.
- *
- * <p>{@link #addReceived} must run on the connection's event loop. The other methods are
- * thread-safe.
- */
+/// Tracks the bytes that one accepted connection holds in its [ConnectionResourcePool], and pauses
+/// or resumes reads on its socket accordingly.
+///
+/// [#addReceived] must run on the connection's event loop. The other methods are thread-safe.
 public final class ConnectionMemoryAccount {
-  /**
-   * A stream's unsent replies count against the memory budget only from this total size. A typical
-   * small reply then avoids updating counters that all connections share.
-   */
+  /// A stream's unsent replies count against the memory budget only from this total size. A typical
+  /// small reply then avoids updating counters that all connections share.
   private static final int MIN_COUNTED_UNSENT_BYTES = 4 << 10;
 
   private final ConnectionResourcePool pool;
@@ -29,11 +24,9 @@ public final class ConnectionMemoryAccount {
   private final AtomicLong sendProgress = new AtomicLong();
   private volatile boolean paused;
 
-  /**
-   * Bytes that this connection read beyond its fair share of the memory budget, with the pool's
-   * permission, to complete a message. When the connection releases bytes, this count is reduced
-   * first.
-   */
+  /// Bytes that this connection read beyond its fair share of the memory budget, with the pool's
+  /// permission, to complete a message. When the connection releases bytes, this count is reduced
+  /// first.
   private long borrowed;
 
   ConnectionMemoryAccount(
@@ -43,10 +36,8 @@ public final class ConnectionMemoryAccount {
     this.onEviction = onEviction;
   }
 
-  /**
-   * Adds bytes read from the socket to this connection's memory use. A negative delta releases
-   * them.
-   */
+  /// Adds bytes read from the socket to this connection's memory use. A negative delta releases
+  /// them.
   void addReceived(long delta) {
     pool.addReceived(delta);
     received.addAndGet(delta);
@@ -84,20 +75,18 @@ public final class ConnectionMemoryAccount {
     return paused;
   }
 
-  /**
-   * Schedules a task on the event loop that pauses or resumes socket reads according to the current
-   * memory use.
-   */
+  /// Schedules a task on the event loop that pauses or resumes socket reads according to the
+  /// current memory use.
   void scheduleReadCheck() {
     socket.execute(this::pauseOrResumeReads);
   }
 
-  /** Returns a refusal if this connection must keep no further requests waiting, or else null. */
+  /// Returns a refusal if this connection must keep no further requests waiting, or else null.
   public @Nullable Refusal checkWaitingShare() {
     return pool.checkWaitingShare(received.get());
   }
 
-  /** Returns the number of streams and lanes whose unsent replies count against the budget. */
+  /// Returns the number of streams and lanes whose unsent replies count against the budget.
   int backloggedStreams() {
     return backloggedStreams.get();
   }
@@ -106,18 +95,14 @@ public final class ConnectionMemoryAccount {
     return pool.exceedsUnsentShare(unsent.get());
   }
 
-  /**
-   * Increments a progress counter after data was delivered or flushed. The pool's periodic check
-   * does not close a connection as stalled while this counter keeps changing.
-   */
+  /// Increments a progress counter after data was delivered or flushed. The pool's periodic check
+  /// does not close a connection as stalled while this counter keeps changing.
   public void recordProgress() {
     progress.lazySet(progress.get() + 1);
   }
 
-  /**
-   * Records that the caller has taken reply bytes. Only this counts for a connection with too many
-   * unsent bytes, because each further request adds a refusal to them.
-   */
+  /// Records that the caller has taken reply bytes. Only this counts for a connection with too many
+  /// unsent bytes, because each further request adds a refusal to them.
   void recordSendProgress() {
     sendProgress.lazySet(sendProgress.get() + 1);
   }
@@ -136,7 +121,7 @@ public final class ConnectionMemoryAccount {
     return new ConnectionResourcePool.Sample(state, counter.get());
   }
 
-  /** Closes the connection because it has stalled. */
+  /// Closes the connection because it has stalled.
   void evict() {
     onEviction.run();
   }
@@ -145,10 +130,8 @@ public final class ConnectionMemoryAccount {
     return new UnsentBytes();
   }
 
-  /**
-   * Counts one stream's unsent replies, in its send queue and in gRPC's buffer, towards the
-   * connection's memory use.
-   */
+  /// Counts one stream's unsent replies, in its send queue and in gRPC's buffer, towards the
+  /// connection's memory use.
   public final class UnsentBytes {
     private long bufferedBytes;
     private long chargedBytes;
@@ -156,13 +139,13 @@ public final class ConnectionMemoryAccount {
 
     private UnsentBytes() {}
 
-    /** Records that a message moved from the send queue to gRPC's buffer. */
+    /// Records that a message moved from the send queue to gRPC's buffer.
     public synchronized void onTransmitted(long messageBytes, long queuedBytes) {
       bufferedBytes = messageBytes;
       onQueued(queuedBytes);
     }
 
-    /** Records that gRPC's buffer has drained. */
+    /// Records that gRPC's buffer has drained.
     public synchronized void onFlushed(long queuedBytes) {
       if (chargedBytes != 0) {
         recordProgress();
@@ -171,7 +154,7 @@ public final class ConnectionMemoryAccount {
       onTransmitted(0, queuedBytes);
     }
 
-    /** Records the current size of the send queue. */
+    /// Records the current size of the send queue.
     public synchronized void onQueued(long queuedBytes) {
       long backlog = queuedBytes + bufferedBytes;
       long charge = released || backlog < MIN_COUNTED_UNSENT_BYTES ? 0 : backlog;
@@ -183,10 +166,8 @@ public final class ConnectionMemoryAccount {
       }
     }
 
-    /**
-     * Removes this stream's unsent bytes from the connection's memory use when the stream ends.
-     * Later updates add nothing.
-     */
+    /// Removes this stream's unsent bytes from the connection's memory use when the stream ends.
+    /// Later updates add nothing.
     public synchronized void release() {
       released = true;
       onQueued(0);

@@ -10,10 +10,8 @@ import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * Limits the number of watches and the request size for gRPC's health service, which bounds
- * neither.
- */
+/// Limits the number of watches and the request size for gRPC's health service, which bounds
+/// neither.
 public final class HealthCheckLimiter implements ServerInterceptor {
   public static final int MAX_WATCHES = 1_024;
   private static final int MAX_REQUEST_BYTES = 256;

@@ -26,20 +26,18 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reports each HTTP/2 frame header to the {@link AcceptedConnection} before gRPC sees the frame. It
- * sits between TLS and gRPC and copies no payload. Buffers are split around frames that open a
- * stream, so that the connection knows the ID of the stream that gRPC is starting; gRPC does not
- * expose it.
- *
- * <p>Opening a stream is expensive for the few bytes that request it. After a connection has spent
- * a millisecond of its event loop on that, it is paused for twice as long so that other connections
- * are served.
- *
- * <p>Data for a closed stream is expensive too, because Netty answers each frame with an exception
- * and a reset. A correct caller has some in flight when a stream ends, so such frames only cause
- * short pauses, and do not close the connection.
- */
+/// Reports each HTTP/2 frame header to the [AcceptedConnection] before gRPC sees the frame. It sits
+/// between TLS and gRPC and copies no payload. Buffers are split around frames that open a stream,
+/// so that the connection knows the ID of the stream that gRPC is starting; gRPC does not expose
+/// it.
+///
+/// Opening a stream is expensive for the few bytes that request it. After a connection has spent a
+/// millisecond of its event loop on that, it is paused for twice as long so that other connections
+/// are served.
+///
+/// Data for a closed stream is expensive too, because Netty answers each frame with an exception
+/// and a reset. A correct caller has some in flight when a stream ends, so such frames only cause
+/// short pauses, and do not close the connection.
 @SuppressWarnings("FutureReturnValueIgnored")
 public final class NettyFrameInspector extends ChannelDuplexHandler
     implements AcceptedConnection.SocketControl {
@@ -49,11 +47,9 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final int LATE_FRAMES_PER_PAUSE = 32;
 
-  /**
-   * Passes the inspector of a new connection to gRPC's {@code transportReady} callback, which runs
-   * on the same thread and has no other way to find it. Bound only while bytes are forwarded to
-   * gRPC, and only until that callback has run.
-   */
+  /// Passes the inspector of a new connection to gRPC's `transportReady` callback, which runs on
+  /// the same thread and has no other way to find it. Bound only while bytes are forwarded to gRPC,
+  /// and only until that callback has run.
   private static final ScopedValue<NettyFrameInspector> INITIALIZING = ScopedValue.newInstance();
 
   private final Channel channel;
@@ -67,18 +63,14 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
   private boolean paused;
   private boolean throttled;
 
-  /** The DATA frames for closed streams since they last caused a pause. */
+  /// The DATA frames for closed streams since they last caused a pause.
   private int lateFrames;
 
-  /**
-   * Buffers that arrived while the connection was throttled. They are inspected when it resumes.
-   */
+  /// Buffers that arrived while the connection was throttled. They are inspected when it resumes.
   private final ArrayDeque<ByteBuf> held = new ArrayDeque<>(0);
 
-  /**
-   * When the current batch of socket reads first opened a stream, or null if it has opened none.
-   * Used to limit the time spent on opening streams.
-   */
+  /// When the current batch of socket reads first opened a stream, or null if it has opened none.
+  /// Used to limit the time spent on opening streams.
   private @Nullable Long openingSince;
 
   NettyFrameInspector(
@@ -93,10 +85,8 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
     this.connection = new AcceptedConnection(admission, token, this);
   }
 
-  /**
-   * Returns a filter that adds the {@link AcceptedConnection} and the TLS session to each call's
-   * attributes.
-   */
+  /// Returns a filter that adds the [AcceptedConnection] and the TLS session to each call's
+  /// attributes.
   public static ServerTransportFilter attributes() {
     return new ServerTransportFilter() {
       @Override
@@ -179,10 +169,8 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
     }
   }
 
-  /**
-   * Pauses the connection. The bytes before offset {@code at}, a frame boundary, go to gRPC now,
-   * and the rest after the pause.
-   */
+  /// Pauses the connection. The bytes before offset `at`, a frame boundary, go to gRPC now, and the
+  /// rest after the pause.
   private void throttle(ChannelHandlerContext context, ByteBuf in, int at, long nanos) {
     ByteBuf before = in.readRetainedSlice(at - in.readerIndex());
     held.addFirst(in);
@@ -192,10 +180,8 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
     forward(context, before);
   }
 
-  /**
-   * Creates the handler that limits this connection's decryption time. Install it ahead of the TLS
-   * handler.
-   */
+  /// Creates the handler that limits this connection's decryption time. Install it ahead of the TLS
+  /// handler.
   NettyDecryptThrottle newDecryptThrottle() {
     return new NettyDecryptThrottle(connection::shouldThrottle, this::throttle, System::nanoTime);
   }
@@ -219,7 +205,7 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
     setReading(!paused);
   }
 
-  /** Handles a complete frame header, whose last byte is at {@code lastOfHeader}. */
+  /// Handles a complete frame header, whose last byte is at `lastOfHeader`.
   private void onFrameHeader(ChannelHandlerContext context, ByteBuf in, int lastOfHeader) {
     int type = header.get(3);
     if (opensStream || type == FrameRateLimiter.HEADERS) {
@@ -246,10 +232,8 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
     }
   }
 
-  /**
-   * Suppresses reads while paused. gRPC requests more data after each read even if auto-read is
-   * off.
-   */
+  /// Suppresses reads while paused. gRPC requests more data after each read even if auto-read is
+  /// off.
   @Override
   public void read(ChannelHandlerContext context) {
     if (!paused && !throttled) {
@@ -285,7 +269,7 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
     }
   }
 
-  /** Closes the connection on its event loop, and logs the reason. Thread-safe. */
+  /// Closes the connection on its event loop, and logs the reason. Thread-safe.
   void closeLater(String reason) {
     execute(() -> connection.close(reason));
   }
@@ -328,10 +312,8 @@ public final class NettyFrameInspector extends ChannelDuplexHandler
     });
   }
 
-  /**
-   * Closes the socket immediately. Bypasses gRPC, which would wait for its streams, and TLS, which
-   * would wait to flush close_notify.
-   */
+  /// Closes the socket immediately. Bypasses gRPC, which would wait for its streams, and TLS, which
+  /// would wait to flush close_notify.
   @Override
   public void close() {
     ChannelHandlerContext first = channel.pipeline().firstContext();

@@ -6,32 +6,28 @@ import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
 import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Keeps an accepted connection open for as long as it delivers data in either direction.
- *
- * <p>gRPC closes a connection on which it receives nothing, and window updates do not count. Its
- * own ping cannot save a sender on a slow link, because the ping waits behind all the queued data.
- * This handler therefore adds pings, which every HTTP/2 caller answers:
- *
- * <ul>
- *   <li>Pings are spread through the outgoing data, so the answers arrive as the data does.
- *   <li>Incoming data causes a ping, which shows the caller that this node is alive.
- * </ul>
- *
- * <p>Only moving data causes pings or answers, so gRPC still detects a dead connection. The handler
- * sits directly ahead of gRPC, and is confined to the connection's event loop.
- */
+/// Keeps an accepted connection open for as long as it delivers data in either direction.
+///
+/// gRPC closes a connection on which it receives nothing, and window updates do not count. Its own
+/// ping cannot save a sender on a slow link, because the ping waits behind all the queued data.
+/// This handler therefore adds pings, which every HTTP/2 caller answers:
+///
+/// - Pings are spread through the outgoing data, so the answers arrive as the data does.
+/// - Incoming data causes a ping, which shows the caller that this node is alive.
+///
+/// Only moving data causes pings or answers, so gRPC still detects a dead connection. The handler
+/// sits directly ahead of gRPC, and is confined to the connection's event loop.
 @SuppressWarnings("FutureReturnValueIgnored")
 final class NettyProgressPinger extends ChannelDuplexHandler {
-  /** With gRPC's keepalive of 15 s in all, this suits links from about 6 kB/s. */
+  /// With gRPC's keepalive of 15 s in all, this suits links from about 6 kB/s.
   private static final int BYTES_PER_PING = 64 << 10;
 
   private static final long MIN_READ_PING_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** The payload of grpc-java's keepalive pings. It logs a warning for an answer to any other. */
+  /// The payload of grpc-java's keepalive pings. It logs a warning for an answer to any other.
   private static final long PAYLOAD = 0xDEAD;
 
-  /** The unwritten bytes of the current outgoing frame. A ping may be inserted only at 0. */
+  /// The unwritten bytes of the current outgoing frame. A ping may be inserted only at 0.
   private long frameBytesLeft;
 
   private long writtenSincePing;

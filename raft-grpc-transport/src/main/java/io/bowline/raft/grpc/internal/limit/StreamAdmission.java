@@ -19,23 +19,19 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Admits incoming streams to a host's services. A stream is admitted if its caller is authenticated
- * and its resource pool has capacity.
- *
- * <p>Each listening transport has one instance, which owns the pools and the per-address limits
- * that all accepted connections share. Thread-safe.
- */
+/// Admits incoming streams to a host's services. A stream is admitted if its caller is
+/// authenticated and its resource pool has capacity.
+///
+/// Each listening transport has one instance, which owns the pools and the per-address limits that
+/// all accepted connections share. Thread-safe.
 public final class StreamAdmission {
-  /** Serves a stream after it has been admitted. */
+  /// Serves a stream after it has been admitted.
   @FunctionalInterface
   public interface Service<A, B> {
     ServerCall.Listener<A> serve(ServerCall<A, B> call, Metadata headers, AcceptedStream inbound);
   }
 
-  /**
-   * Status codes for an oversized message, a malformed client request and a malformed peer packet.
-   */
+  /// Status codes for an oversized message, a malformed client request and a malformed peer packet.
   private static final Set<Status.Code> MALFORMED_CODES =
       Set.of(Status.Code.RESOURCE_EXHAUSTED, Status.Code.INVALID_ARGUMENT, Status.Code.DATA_LOSS);
 
@@ -43,13 +39,11 @@ public final class StreamAdmission {
   final ThrottledWarnings warnings;
   public final AddressRateLimiter addressLimiter;
 
-  /** The connection, stream and memory budget that clients and health checks share. */
+  /// The connection, stream and memory budget that clients and health checks share.
   public final ConnectionResourcePool clients;
 
-  /**
-   * The connection, stream and memory budget that peers and operators share. It is separate so that
-   * clients cannot starve them.
-   */
+  /// The connection, stream and memory budget that peers and operators share. It is separate so
+  /// that clients cannot starve them.
   final ConnectionResourcePool reservedPool;
 
   private final AccessControl accessControl;
@@ -68,10 +62,8 @@ public final class StreamAdmission {
     this.reservedPool = new ConnectionResourcePool(budget, timer);
   }
 
-  /**
-   * Returns the budget with its connection limit capped at a quarter of the process's file
-   * descriptor limit, so that the Raft log can still open files.
-   */
+  /// Returns the budget with its connection limit capped at a quarter of the process's file
+  /// descriptor limit, so that the Raft log can still open files.
   private static TransportBudget capConnections(TransportBudget budget) {
     int connections = (int) Math.max(4, Math.min(budget.connections(), maxFileDescriptors() / 4));
     return new TransportBudget(connections, budget.streams(), budget.requests(), budget.bytes());
@@ -89,7 +81,7 @@ public final class StreamAdmission {
     }
   }
 
-  /** Returns a call handler that passes only admitted streams to the service. */
+  /// Returns a call handler that passes only admitted streams to the service.
   public <A, B> ServerCallHandler<A, B> guard(
       AccessControl.Endpoint endpoint, Service<A, B> service) {
     return (call, headers) -> {
@@ -108,7 +100,7 @@ public final class StreamAdmission {
     };
   }
 
-  /** Admits a further lane of a shared client stream by the same rules as a stream. */
+  /// Admits a further lane of a shared client stream by the same rules as a stream.
   public AcceptedStream admitLane(ServerCall<?, ?> call, Metadata headers) throws StatusException {
     AcceptedConnection accepted =
         Objects.requireNonNull(call.getAttributes().get(AcceptedConnection.KEY));
@@ -139,14 +131,14 @@ public final class StreamAdmission {
         + " with unread replies)";
   }
 
-  /** Ends a call before anything is read from it. */
+  /// Ends a call before anything is read from it.
   <A> ServerCall.Listener<A> reject(
       ServerCall<A, ?> call, AccessControl.Endpoint endpoint, Status status, String reason) {
     call.close(reportRefusal(call, endpoint, status, reason), new Metadata());
     return new ServerCall.Listener<>() {};
   }
 
-  /** Logs a refusal and returns the status to send to the caller. */
+  /// Logs a refusal and returns the status to send to the caller.
   private Status reportRefusal(
       ServerCall<?, ?> call, AccessControl.Endpoint endpoint, Status status, String reason) {
     AcceptedConnection accepted =
@@ -157,11 +149,9 @@ public final class StreamAdmission {
     return status.withDescription(accessControl.reasonForCaller(call.getAttributes(), reason));
   }
 
-  /**
-   * Returns gRPC stream tracers that penalize a connection whenever one of its streams ends because
-   * of a malformed message. Unlike a listener, a tracer also sees the status when gRPC itself
-   * closes the stream.
-   */
+  /// Returns gRPC stream tracers that penalize a connection whenever one of its streams ends
+  /// because of a malformed message. Unlike a listener, a tracer also sees the status when gRPC
+  /// itself closes the stream.
   public static ServerStreamTracer.Factory malformedStreamTracers() {
     return new ServerStreamTracer.Factory() {
       @Override

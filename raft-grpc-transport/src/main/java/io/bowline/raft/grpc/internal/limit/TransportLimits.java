@@ -4,26 +4,25 @@ import io.bowline.raft.grpc.TransportBudget;
 import io.bowline.raft.grpc.internal.wire.ConnectionKind;
 import java.util.concurrent.TimeUnit;
 
-/**
- * The queue and resource limits of a transport.
- *
- * @param controlQueueBytes limit on votes and heartbeats queued for one peer; the excess is dropped
- * @param entriesQueueBytes limit on entries or snapshot chunks queued for one peer; the excess is
- *     dropped
- * @param clientReplyBytes limit on replies queued for one client; above it, reading pauses
- * @param clientRequests limit on one client's unanswered requests; above it, reading pauses
- * @param budget limits for all connections together
- */
+/// The queue and resource limits of a transport.
+///
+/// @param controlQueueBytes limit on votes and heartbeats queued for one peer; the excess is
+///   dropped
+/// @param entriesQueueBytes limit on entries or snapshot chunks queued for one peer; the excess is
+///   dropped
+/// @param clientReplyBytes limit on replies queued for one client; above it, reading pauses
+/// @param clientRequests limit on one client's unanswered requests; above it, reading pauses
+/// @param budget limits for all connections together
 public record TransportLimits(
     long controlQueueBytes,
     long entriesQueueBytes,
     long clientReplyBytes,
     int clientRequests,
     TransportBudget budget) {
-  /** Queued messages are combined into one gRPC message of up to this size. */
+  /// Queued messages are combined into one gRPC message of up to this size.
   public static final int BATCH_BYTES = 64 << 10;
 
-  /** Time that a gracefully closing stream has to send its remaining messages. */
+  /// Time that a gracefully closing stream has to send its remaining messages.
   public static final long CLOSE_GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   public static TransportLimits defaults() {

@@ -5,19 +5,17 @@ import io.bowline.raft.grpc.proto.MemberAddresses;
 import io.grpc.LoadBalancerRegistry;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Rejects a gRPC or protobuf installation that cannot work. Each of these faults would otherwise
- * appear later, on a gRPC thread, and look like a network that never connects.
- *
- * <p>The shaded artifact relocates every string that starts with a package of gRPC. A class name
- * must therefore be a whole constant, and a message must start with another word.
- */
+/// Rejects a gRPC or protobuf installation that cannot work. Each of these faults would otherwise
+/// appear later, on a gRPC thread, and look like a network that never connects.
+///
+/// The shaded artifact relocates every string that starts with a package of gRPC. A class name must
+/// therefore be a whole constant, and a message must start with another word.
 public final class DependencyCheck {
   private static final int MIN_GRPC_MINOR_VERSION = 69;
 
   private DependencyCheck() {}
 
-  /** Throws {@link IllegalStateException} if a library is incomplete, too old or badly packaged. */
+  /// Throws [IllegalStateException] if a library is incomplete, too old or badly packaged.
   public static void requireUsableGrpc(ClassLoader loader) {
     try {
       requireGrpcModules(loader);
@@ -31,7 +29,7 @@ public final class DependencyCheck {
     }
   }
 
-  /** Explains an error that an old version of gRPC or protobuf, or a mix of versions, causes. */
+  /// Explains an error that an old version of gRPC or protobuf, or a mix of versions, causes.
   public static String describeIncompatibility(Throwable error) {
     return withRemedy("gRPC or protobuf failed with " + error);
   }
@@ -84,7 +82,7 @@ public final class DependencyCheck {
     }
   }
 
-  /** Returns null if the version is unknown, because gRPC states it only in an internal class. */
+  /// Returns null if the version is unknown, because gRPC states it only in an internal class.
   static @Nullable String coreVersion(ClassLoader loader) {
     try {
       Object build =

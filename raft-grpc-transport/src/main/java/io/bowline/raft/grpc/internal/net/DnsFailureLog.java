@@ -8,25 +8,19 @@ import java.util.logging.LogRecord;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Logs DNS failures at most once a minute per address, with a count. It also filters out the {@code
- * java.util.logging} warning that gRPC writes for each of these failures, leaving other records
- * alone.
- */
+/// Logs DNS failures at most once a minute per address, with a count. It also filters out the
+/// `java.util.logging` warning that gRPC writes for each of these failures, leaving other records
+/// alone.
 public final class DnsFailureLog implements Filter {
-  /**
-   * The gRPC logger that this class filters. The field keeps it reachable, because an unreferenced
-   * logger is garbage-collected along with its filter.
-   */
+  /// The gRPC logger that this class filters. The field keeps it reachable, because an unreferenced
+  /// logger is garbage-collected along with its filter.
   private static final Logger GRPC = Logger.getLogger("io.grpc.internal.ManagedChannelImpl");
 
   private static final ThrottledWarnings WARNINGS =
       new ThrottledWarnings(GuardedLogger.of(DnsFailureLog.class), System::nanoTime);
 
-  /**
-   * Attached as the cause of each gRPC status that reports a DNS failure, so that the log filter
-   * can recognize and drop gRPC's warning about it.
-   */
+  /// Attached as the cause of each gRPC status that reports a DNS failure, so that the log filter
+  /// can recognize and drop gRPC's warning about it.
   private static final class Unresolved extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -41,7 +35,7 @@ public final class DnsFailureLog implements Filter {
     this.previousFilter = previousFilter;
   }
 
-  /** Logs a failed lookup and returns the status to report to gRPC. */
+  /// Logs a failed lookup and returns the status to report to gRPC.
   static Status reportFailure(HostPort address, String reason) {
     install();
     // Log a fixed reason, because only identical warnings are suppressed as repeats. The
@@ -52,10 +46,8 @@ public final class DnsFailureLog implements Filter {
         .withCause(new Unresolved());
   }
 
-  /**
-   * Installs the filter. Called on every failure, because reconfiguring logging may have replaced
-   * it.
-   */
+  /// Installs the filter. Called on every failure, because reconfiguring logging may have replaced
+  /// it.
   private static synchronized void install() {
     Filter now = GRPC.getFilter();
     if (!(now instanceof DnsFailureLog)) {

@@ -9,20 +9,16 @@ import java.util.logging.LogRecord;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Redirects gRPC's {@code java.util.logging} warnings on a host's threads to that host's log, as
- * rate-limited single lines. Otherwise any remote caller could trigger a stack trace per malformed
- * message. Other users of gRPC in the process are unaffected.
- */
+/// Redirects gRPC's `java.util.logging` warnings on a host's threads to that host's log, as
+/// rate-limited single lines. Otherwise any remote caller could trigger a stack trace per malformed
+/// message. Other users of gRPC in the process are unaffected.
 final class GrpcLogBridge {
   private static final String NETTY = "io.grpc.netty.shaded.io.grpc.netty.";
   private static final ThreadLocal<@Nullable ThrottledWarnings> THREAD_WARNINGS =
       new ThreadLocal<>();
 
-  /**
-   * The gRPC loggers whose warnings are redirected. The field keeps them reachable, because an
-   * unreferenced logger is garbage-collected along with its filter.
-   */
+  /// The gRPC loggers whose warnings are redirected. The field keeps them reachable, because an
+  /// unreferenced logger is garbage-collected along with its filter.
   private static final List<java.util.logging.Logger> LOGGERS =
       Stream.of(
               NETTY + "NettyServerHandler",
@@ -38,16 +34,14 @@ final class GrpcLogBridge {
           .map(java.util.logging.Logger::getLogger)
           .toList();
 
-  /** This class loader's filter on each of the {@link #LOGGERS}. Guarded by the class. */
+  /// This class loader's filter on each of the [#LOGGERS]. Guarded by the class.
   private static final Map<java.util.logging.Logger, Redirect> INSTALLED = new HashMap<>();
 
-  /** The number of threads inside {@link #runRedirected}. Guarded by the class. */
+  /// The number of threads inside [#runRedirected]. Guarded by the class.
   private static int threads;
 
-  /**
-   * A link in a logger's chain of filters, whose value is the next filter. It extends a class of
-   * the JDK, so that a copy of Bowline in another class loader can unlink its own filter.
-   */
+  /// A link in a logger's chain of filters, whose value is the next filter. It extends a class of
+  /// the JDK, so that a copy of Bowline in another class loader can unlink its own filter.
   private static final class Redirect extends AtomicReference<@Nullable Filter> implements Filter {
     private static final long serialVersionUID = 1;
 
@@ -60,11 +54,9 @@ final class GrpcLogBridge {
 
   private GrpcLogBridge() {}
 
-  /**
-   * Runs the body of a thread, and redirects its gRPC log records to {@code warnings}. The last
-   * thread removes the filters, because the loggers belong to the JVM and would keep the class
-   * loader of an undeployed application.
-   */
+  /// Runs the body of a thread, and redirects its gRPC log records to `warnings`. The last thread
+  /// removes the filters, because the loggers belong to the JVM and would keep the class loader of
+  /// an undeployed application.
   static void runRedirected(ThrottledWarnings warnings, Runnable body) {
     THREAD_WARNINGS.set(warnings);
     onThreadStarted();

@@ -8,12 +8,10 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import org.jspecify.annotations.Nullable;
 
-/** A parsed {@code host:port} address, such as {@code 10.0.0.7:4000} or {@code [::1]:4000}. */
+/// A parsed `host:port` address, such as `10.0.0.7:4000` or `[::1]:4000`.
 public record HostPort(String host, int port) {
-  /**
-   * Parses an address. Throws an IllegalArgumentException that names the field and value if it is
-   * malformed.
-   */
+  /// Parses an address. Throws an IllegalArgumentException that names the field and value if it is
+  /// malformed.
   public static HostPort parse(String field, String text) {
     try {
       HostAndPort parsed = HostAndPort.fromString(text);
@@ -32,10 +30,8 @@ public record HostPort(String host, int port) {
     }
   }
 
-  /**
-   * Parses an optional setting. Returns null if it is unset or malformed, and adds any error to
-   * {@code problems}.
-   */
+  /// Parses an optional setting. Returns null if it is unset or malformed, and adds any error to
+  /// `problems`.
   public static @Nullable HostPort parse(String field, @Nullable String text, Problems problems) {
     try {
       return text == null ? null : parse(field, text);
@@ -45,12 +41,12 @@ public record HostPort(String host, int port) {
     }
   }
 
-  /** Resolves the host to a socket address. May block on DNS. */
+  /// Resolves the host to a socket address. May block on DNS.
   public InetSocketAddress resolve() throws UnknownHostException {
     return new InetSocketAddress(InetAddress.getByName(host), port);
   }
 
-  /** Returns whether this is a wildcard such as {@code 0.0.0.0}, which cannot be advertised. */
+  /// Returns whether this is a wildcard such as `0.0.0.0`, which cannot be advertised.
   public boolean isWildcard() {
     return InetAddresses.isInetAddress(host) && InetAddresses.forString(host).isAnyLocalAddress();
   }

@@ -19,13 +19,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
-/**
- * The network threads of a host. Incoming and outgoing connections share one worker per processor.
- * Accepting and TLS handshakes each have a separate thread, so that a connection flood cannot delay
- * heartbeats.
- *
- * <p>Uses Netty's deprecated event loop groups, because every supported gRPC version has them.
- */
+/// The network threads of a host. Incoming and outgoing connections share one worker per processor.
+/// Accepting and TLS handshakes each have a separate thread, so that a connection flood cannot
+/// delay heartbeats.
+///
+/// Uses Netty's deprecated event loop groups, because every supported gRPC version has them.
 @SuppressWarnings("deprecation")
 public final class NettyEventLoops {
   private static final boolean EPOLL = Epoll.isAvailable();
@@ -42,7 +40,7 @@ public final class NettyEventLoops {
     this.handshakes = new TlsHandshakeThread(threads("bowline-grpc-handshakes", warnings));
   }
 
-  /** Netty logs the error that ends an event loop, and never restarts the loop. */
+  /// Netty logs the error that ends an event loop, and never restarts the loop.
   private void runLoop(Runnable loop) {
     try {
       loop.run();
@@ -86,16 +84,14 @@ public final class NettyEventLoops {
         .channelType(EPOLL ? EpollSocketChannel.class : NioSocketChannel.class);
   }
 
-  /** Returns a builder for a channel on gRPC's own threads, with a fixed HTTP/2 receive window. */
+  /// Returns a builder for a channel on gRPC's own threads, with a fixed HTTP/2 receive window.
   public static ManagedChannelBuilder<?> newChannelBuilder(
       String target, ChannelCredentials credentials, int windowBytes) {
     return NettyChannelBuilder.forTarget(target, credentials).flowControlWindow(windowBytes);
   }
 
-  /**
-   * Starts shutdown without waiting. The workers get a quiet period so that closing channels can
-   * finish.
-   */
+  /// Starts shutdown without waiting. The workers get a quiet period so that closing channels can
+  /// finish.
   @SuppressWarnings("FutureReturnValueIgnored")
   public void close() {
     closed = true;

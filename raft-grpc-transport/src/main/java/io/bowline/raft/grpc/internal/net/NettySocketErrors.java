@@ -5,10 +5,8 @@ import io.grpc.netty.shaded.io.netty.channel.unix.Errors;
 import java.net.ConnectException;
 import java.util.Locale;
 
-/**
- * Classifies socket errors, whose messages the C library translates. Without Netty's epoll
- * transport, error numbers are unavailable and only English messages are recognized.
- */
+/// Classifies socket errors, whose messages the C library translates. Without Netty's epoll
+/// transport, error numbers are unavailable and only English messages are recognized.
 public final class NettySocketErrors {
   private static final int LINUX_EADDRINUSE = -98;
 

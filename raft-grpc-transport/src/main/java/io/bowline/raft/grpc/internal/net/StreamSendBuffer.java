@@ -7,47 +7,37 @@ import java.util.List;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The send queue of one gRPC stream, bounded in bytes.
- *
- * <p>Thread-safe. The first thread that offers an item while the stream is ready drains the queue
- * for all threads. The {@code draining} flag serializes the sends, so no lock is held during them.
- * Items queued meanwhile are combined into the next message.
- *
- * @param <T> the item type
- */
+/// The send queue of one gRPC stream, bounded in bytes.
+///
+/// Thread-safe. The first thread that offers an item while the stream is ready drains the queue for
+/// all threads. The `draining` flag serializes the sends, so no lock is held during them. Items
+/// queued meanwhile are combined into the next message.
+///
+/// @param <T> the item type
 public final class StreamSendBuffer<T> {
-  /**
-   * gRPC's on-ready threshold. With 1, a stream is ready only when gRPC's buffer is empty, so items
-   * are batched while a write is in progress. With 64 outstanding requests submitted individually,
-   * this gave 3 to 4 times the throughput of the default 32 KiB.
-   */
+  /// gRPC's on-ready threshold. With 1, a stream is ready only when gRPC's buffer is empty, so
+  /// items are batched while a write is in progress. With 64 outstanding requests submitted
+  /// individually, this gave 3 to 4 times the throughput of the default 32 KiB.
   public static final int READY_THRESHOLD_BYTES = 1;
 
-  /**
-   * A thread inside a {@link DeferredWakeups} scope postpones sending until the scope ends, so that
-   * its items are batched. It sends immediately once this many bytes are queued.
-   */
+  /// A thread inside a [DeferredWakeups] scope postpones sending until the scope ends, so that its
+  /// items are batched. It sends immediately once this many bytes are queued.
   private static final int MAX_DEFERRED_BYTES = 64 << 10;
 
-  /** The stream that the buffer drains into. Called by one thread at a time. */
+  /// The stream that the buffer drains into. Called by one thread at a time.
   public interface Sink<T> {
-    /** Returns whether a message can be sent now without piling up in gRPC's unbounded buffer. */
+    /// Returns whether a message can be sent now without piling up in gRPC's unbounded buffer.
     boolean isReady();
 
-    /** Sends the batch as one gRPC message. */
+    /// Sends the batch as one gRPC message.
     void transmit(List<T> batch);
 
-    /**
-     * Called when sending threw. The buffer is already closed, and the implementation must end the
-     * stream.
-     */
+    /// Called when sending threw. The buffer is already closed, and the implementation must end the
+    /// stream.
     void onFailure(Throwable why);
 
-    /**
-     * Signals that the buffer has space again. Called when a full buffer that rejected an item has
-     * drained to half its limit.
-     */
+    /// Signals that the buffer has space again. Called when a full buffer that rejected an item has
+    /// drained to half its limit.
     default void onWritable() {}
   }
 
@@ -64,13 +54,11 @@ public final class StreamSendBuffer<T> {
   private boolean closed;
   private @Nullable Runnable onFinished;
 
-  /**
-   * Creates an empty buffer.
-   *
-   * @param limitBytes offers beyond this size are rejected, unless the queue is empty
-   * @param batchBytes queued items are combined into messages of up to this size
-   * @param byteLength returns an upper bound on an item's size, always the same for the same item
-   */
+  /// Creates an empty buffer.
+  ///
+  /// @param limitBytes offers beyond this size are rejected, unless the queue is empty
+  /// @param batchBytes queued items are combined into messages of up to this size
+  /// @param byteLength returns an upper bound on an item's size, always the same for the same item
   public StreamSendBuffer(
       long limitBytes, long batchBytes, ToLongFunction<? super T> byteLength, Sink<T> sink) {
     this.limitBytes = limitBytes;
@@ -79,14 +67,13 @@ public final class StreamSendBuffer<T> {
     this.sink = sink;
   }
 
-  /** Queues an item and sends if possible. Returns false if the buffer is closed or full. */
+  /// Queues an item and sends if possible. Returns false if the buffer is closed or full.
   public boolean offer(T item) {
     return offerAll(List.of(item));
   }
 
-  /**
-   * Queues all items or none, and sends if possible. Returns false if the buffer is closed or full.
-   */
+  /// Queues all items or none, and sends if possible. Returns false if the buffer is closed or
+  /// full.
   public boolean offerAll(List<? extends T> items) {
     long bytes = byteLength(items);
     boolean canDefer;
@@ -108,13 +95,13 @@ public final class StreamSendBuffer<T> {
     return true;
   }
 
-  /** Queues items regardless of the limit. The caller must bound them. */
+  /// Queues items regardless of the limit. The caller must bound them.
   public void add(List<? extends T> items) {
     enqueue(items);
     drain();
   }
 
-  /** Like {@link #add}, but leaves it to the caller to {@link #drain} the queue. */
+  /// Like [#add], but leaves it to the caller to [#drain] the queue.
   public void enqueue(List<? extends T> items) {
     long bytes = byteLength(items);
     synchronized (queue) {
@@ -133,10 +120,8 @@ public final class StreamSendBuffer<T> {
     return bytes;
   }
 
-  /**
-   * Stops accepting items and runs the action after the queue has drained. Returns false if already
-   * closed.
-   */
+  /// Stops accepting items and runs the action after the queue has drained. Returns false if
+  /// already closed.
   public boolean finish(Runnable action) {
     synchronized (queue) {
       if (closed) {
@@ -150,13 +135,13 @@ public final class StreamSendBuffer<T> {
     return true;
   }
 
-  /** Like {@link #finish}, but discards the queued items first. */
+  /// Like [#finish], but discards the queued items first.
   public boolean abandon(Runnable action) {
     clear();
     return finish(action);
   }
 
-  /** Discards the queued items. The buffer stays open. */
+  /// Discards the queued items. The buffer stays open.
   public void clear() {
     synchronized (queue) {
       queue.clear();
@@ -164,7 +149,7 @@ public final class StreamSendBuffer<T> {
     }
   }
 
-  /** Discards the queued items and rejects new ones. */
+  /// Discards the queued items and rejects new ones.
   public void close() {
     synchronized (queue) {
       closed = true;
@@ -172,14 +157,14 @@ public final class StreamSendBuffer<T> {
     }
   }
 
-  /** Suspends sending until {@link #release}, so that the items from one callback are batched. */
+  /// Suspends sending until [#release], so that the items from one callback are batched.
   public void hold() {
     synchronized (queue) {
       held = true;
     }
   }
 
-  /** Resumes sending after {@link #hold}. */
+  /// Resumes sending after [#hold].
   public void release() {
     synchronized (queue) {
       held = false;
@@ -193,7 +178,7 @@ public final class StreamSendBuffer<T> {
     }
   }
 
-  /** Sends queued items while the stream is ready. Call when the stream becomes ready. */
+  /// Sends queued items while the stream is ready. Call when the stream becomes ready.
   public void drain() {
     synchronized (queue) {
       if (draining) {

@@ -8,7 +8,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** A scheduler that uses the system clock and one daemon thread. */
+/// A scheduler that uses the system clock and one daemon thread.
 public final class SystemScheduler implements Scheduler {
   private static final GuardedLogger log = GuardedLogger.of(SystemScheduler.class);
 

@@ -16,10 +16,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Rate-limits warnings. An identical warning is logged at most once a minute, with a repeat count.
- * Each event type also has a limit on lines per minute, whatever their text. Thread-safe.
- */
+/// Rate-limits warnings. An identical warning is logged at most once a minute, with a repeat count.
+/// Each event type also has a limit on lines per minute, whatever their text. Thread-safe.
 public final class ThrottledWarnings {
   private static final long WINDOW_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final int MAX_DISTINCT_WARNINGS = 1_000;
@@ -28,7 +26,7 @@ public final class ThrottledWarnings {
   private static final int MAX_LINES_PER_ADDRESS = 4;
   private static final int MAX_LINES_PER_PEER_EVENT = 60;
 
-  /** The lines logged for one event type in the current one-minute window. */
+  /// The lines logged for one event type in the current one-minute window.
   private static final class Window {
     private final Set<String> reasons = new HashSet<>();
     private final List<@Nullable String> addresses = new ArrayList<>();
@@ -54,12 +52,12 @@ public final class ThrottledWarnings {
     this.nanoTime = nanoTime;
   }
 
-  /** Logs a warning about a peer, unless the same warning was logged within the last minute. */
+  /// Logs a warning about a peer, unless the same warning was logged within the last minute.
   public void warn(String event, Object peer, String reason) {
     warn(event, peer, null, reason);
   }
 
-  /** Logs a rate-limited warning about a peer and names the affected groups. */
+  /// Logs a rate-limited warning about a peer and names the affected groups.
   public void warn(String event, Object peer, @Nullable Collection<GroupId> groups, String reason) {
     String details = peer + "\n" + summarizeGroups(groups) + '\n' + reason;
     long repeated = repeatCount(event + '\n' + details);
@@ -82,18 +80,14 @@ public final class ThrottledWarnings {
     }
   }
 
-  /**
-   * Logs a warning whose text a remote caller can influence, limited to ten lines a minute per
-   * event type.
-   */
+  /// Logs a warning whose text a remote caller can influence, limited to ten lines a minute per
+  /// event type.
   public void warnUntrusted(String event, String reason) {
     warnUntrusted(event, null, reason);
   }
 
-  /**
-   * Logs a warning about a remote caller, limited to ten lines a minute per event type and four per
-   * address.
-   */
+  /// Logs a warning about a remote caller, limited to ten lines a minute per event type and four
+  /// per address.
   public void warnUntrusted(String event, @Nullable String address, String reason) {
     long others = admit(event, address, reason, MAX_LINES_PER_EVENT);
     if (others >= 0) {
@@ -107,10 +101,8 @@ public final class ThrottledWarnings {
     }
   }
 
-  /**
-   * Decides whether a warning may be logged under the rate limit. Returns -1 if not. Otherwise
-   * returns how many warnings of this event type were suppressed since the last one was logged.
-   */
+  /// Decides whether a warning may be logged under the rate limit. Returns -1 if not. Otherwise
+  /// returns how many warnings of this event type were suppressed since the last one was logged.
   private synchronized long admit(
       String event, @Nullable String address, String reason, int lines) {
     Window window = windows.computeIfAbsent(event, _ -> new Window());
@@ -133,10 +125,8 @@ public final class ThrottledWarnings {
     return before;
   }
 
-  /**
-   * Formats only the first few group IDs, because a host may have thousands. Returns null if there
-   * are none.
-   */
+  /// Formats only the first few group IDs, because a host may have thousands. Returns null if there
+  /// are none.
   public static @Nullable String summarizeGroups(@Nullable Collection<GroupId> groups) {
     if (groups == null || groups.isEmpty()) {
       return null;

@@ -1,4 +1,4 @@
-/** Owns address resolution, event loops, timers and send buffers. Not part of the public API. */
+/// Owns address resolution, event loops, timers and send buffers. Not part of the public API.
 @NullMarked
 package io.bowline.raft.grpc.internal.net;
 

@@ -8,12 +8,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Joins the parts that the peer's {@link EntrySplitter} sends on one stream. Not thread-safe. */
+/// Joins the parts that the peer's [EntrySplitter] sends on one stream. Not thread-safe.
 final class EntryAssembler {
   private final List<ByteBuffer> parts = new ArrayList<>();
   private int bytes;
 
-  /** Adds a part. Returns the encoded message if that was its last part, and otherwise null. */
+  /// Adds a part. Returns the encoded message if that was its last part, and otherwise null.
   byte @Nullable [] add(Payload part) throws IOException {
     ByteBuffer in = part.view();
     boolean isLast = in.hasRemaining() && in.get() != 0;
@@ -34,7 +34,7 @@ final class EntryAssembler {
     return whole.array();
   }
 
-  /** Returns the size of the incomplete message. */
+  /// Returns the size of the incomplete message.
   int heldBytes() {
     return bytes;
   }

@@ -16,20 +16,18 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Sends large entries in parts, at the pace of the link (protocol.md rule 35).
- *
- * <p>The leader's send window keeps batches small on a slow link, but it cannot divide an entry.
- * Sent whole, that entry would fill the link's queue and delay heartbeats for seconds. This class
- * encodes its message, and releases it in parts as a {@link PartWindow} allows. The peer's {@link
- * EntryAssembler} joins them.
- *
- * <p>A leader sends the entries that follow only if the large one fits into its send window. That
- * window then paces the link, so the remaining parts leave at once.
- *
- * <p>Later packets of the same group wait for the entry, because the follower would reject them.
- * Packets of other groups pass between the parts. Thread-safe.
- */
+/// Sends large entries in parts, at the pace of the link (protocol.md rule 35).
+///
+/// The leader's send window keeps batches small on a slow link, but it cannot divide an entry. Sent
+/// whole, that entry would fill the link's queue and delay heartbeats for seconds. This class
+/// encodes its message, and releases it in parts as a [PartWindow] allows. The peer's
+/// [EntryAssembler] joins them.
+///
+/// A leader sends the entries that follow only if the large one fits into its send window. That
+/// window then paces the link, so the remaining parts leave at once.
+///
+/// Later packets of the same group wait for the entry, because the follower would reject them.
+/// Packets of other groups pass between the parts. Thread-safe.
 final class EntrySplitter {
   static final int PART_BYTES = 32 << 10;
 
@@ -40,10 +38,10 @@ final class EntrySplitter {
   private final ArrayDeque<Packet.Raft> waiting = new ArrayDeque<>();
   private final Map<Integer, Integer> waitingPerGroup = new HashMap<>();
 
-  /** The size of the waiting packets, excluding the one that is being sent. */
+  /// The size of the waiting packets, excluding the one that is being sent.
   private long waitingBytes;
 
-  /** The unsent rest of the first waiting packet, or null if no part of it has been sent. */
+  /// The unsent rest of the first waiting packet, or null if no part of it has been sent.
   private @Nullable OutgoingMessage rest;
 
   EntrySplitter(StreamSendBuffer<Packet> sendBuffer, long limitBytes, LongSupplier clock) {
@@ -52,7 +50,7 @@ final class EntrySplitter {
     this.clock = clock;
   }
 
-  /** Queues a packet. Returns false if the queue is full. */
+  /// Queues a packet. Returns false if the queue is full.
   boolean offer(Packet.Raft packet) {
     boolean mustWait;
     synchronized (this) {
@@ -93,7 +91,7 @@ final class EntrySplitter {
     return isLarge(first) && window.isFull() && !hasSuccessor(first);
   }
 
-  /** Returns whether the group's next waiting packet continues the log after the first one. */
+  /// Returns whether the group's next waiting packet continues the log after the first one.
   private boolean hasSuccessor(Packet.Raft first) {
     Message next =
         waiting.stream()
@@ -125,7 +123,7 @@ final class EntrySplitter {
     }
   }
 
-  /** Returns a host message of a flag, which is 1 in the last part, and the next bytes. */
+  /// Returns a host message of a flag, which is 1 in the last part, and the next bytes.
   private Packet nextPart(Packet.Raft packet) {
     OutgoingMessage message = rest == null ? PeerBatchCodec.encode(List.of(packet)) : rest;
     byte[] part = new byte[1 + Math.min(PART_BYTES, message.available())];

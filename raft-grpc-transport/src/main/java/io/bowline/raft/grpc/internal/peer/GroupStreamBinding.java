@@ -10,11 +10,9 @@ import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.HandshakeMessage;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The state of one Raft group on a stream between two nodes; many groups share a stream. Raft
- * messages flow only after the group's own handshake has accepted the remote replica. A group that
- * is closed and reopened gets a new binding, even on the same stream.
- */
+/// The state of one Raft group on a stream between two nodes; many groups share a stream. Raft
+/// messages flow only after the group's own handshake has accepted the remote replica. A group that
+/// is closed and reopened gets a new binding, even on the same stream.
 final class GroupStreamBinding implements GroupLink {
   final PeerStream stream;
   private final GroupId group;
@@ -22,29 +20,24 @@ final class GroupStreamBinding implements GroupLink {
   private volatile @Nullable Peer admitted;
   private boolean ended;
 
-  /**
-   * The peer's latest message to start this group's handshake, saved in case the group opens here
-   * later. Used only on inbound streams. Guarded by the stream's {@code handlerLock}.
-   */
+  /// The peer's latest message to start this group's handshake, saved in case the group opens here
+  /// later. Used only on inbound streams. Guarded by the stream's `handlerLock`.
   HandshakeMessage.@Nullable Hello hello;
 
-  /** The number by which the remote side's packets currently identify this group on the stream. */
+  /// The number by which the remote side's packets currently identify this group on the stream.
   volatile int remoteNumber;
 
-  /**
-   * Whether this binding has been passed to the host's {@code TransportHandler}, which must then be
-   * notified when it closes. Guarded by the stream's {@code handlerLock}.
-   */
+  /// Whether this binding has been passed to the host's `TransportHandler`, which must then be
+  /// notified when it closes. Guarded by the stream's `handlerLock`.
   boolean knownToHandler;
 
-  /** Whether a handshake retry is already scheduled. Guarded by the stream's handler lock. */
+  /// Whether a handshake retry is already scheduled. Guarded by the stream's handler lock.
   boolean retryScheduled;
 
-  /**
-   * Creates a binding, which carries no Raft messages until a handshake accepts the remote replica.
-   *
-   * @param number identifies the group in the packets that this side sends on the stream
-   */
+  /// Creates a binding, which carries no Raft messages until a handshake accepts the remote
+  /// replica.
+  ///
+  /// @param number identifies the group in the packets that this side sends on the stream
   GroupStreamBinding(PeerStream stream, GroupId group, int number) {
     this.stream = stream;
     this.group = group;
@@ -76,7 +69,7 @@ final class GroupStreamBinding implements GroupLink {
     return stream.remote();
   }
 
-  /** Returns the remote replica that the handshake accepted, or {@code null} if there is none. */
+  /// Returns the remote replica that the handshake accepted, or `null` if there is none.
   @Nullable Peer admitted() {
     return admitted;
   }
@@ -131,7 +124,7 @@ final class GroupStreamBinding implements GroupLink {
     stream.refuse(this, reason);
   }
 
-  /** Stops Raft messages until a new handshake accepts a remote replica. */
+  /// Stops Raft messages until a new handshake accepts a remote replica.
   synchronized void revokeAdmission() {
     Peer before = admitted;
     if (before != null) {
@@ -140,7 +133,7 @@ final class GroupStreamBinding implements GroupLink {
     }
   }
 
-  /** Permanently stops Raft and handshake messages on this binding. */
+  /// Permanently stops Raft and handshake messages on this binding.
   synchronized void end() {
     revokeAdmission();
     ended = true;
@@ -150,15 +143,13 @@ final class GroupStreamBinding implements GroupLink {
     return new TransportContext.Route(group, peer, stream.kind, isDialled());
   }
 
-  /** Closes the underlying stream, for all of its groups. */
+  /// Closes the underlying stream, for all of its groups.
   void reset(String reason) {
     stream.reset(reason);
   }
 
-  /**
-   * Queues a Raft message. Returns false if the handshake has not accepted the remote replica or
-   * the send queue is full.
-   */
+  /// Queues a Raft message. Returns false if the handshake has not accepted the remote replica or
+  /// the send queue is full.
   boolean send(Message message) {
     return admitted != null && stream.send(new Packet.Raft(number, message));
   }

@@ -3,32 +3,26 @@ package io.bowline.raft.grpc.internal.peer;
 import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
 
-/**
- * Limits the unacknowledged parts of an {@link EntrySplitter}, so that they fill the link but not
- * its queue, in which heartbeats would wait too. The limit doubles per round trip, and shrinks
- * while round trips are longer than on the idle link. Not thread-safe.
- */
+/// Limits the unacknowledged parts of an [EntrySplitter], so that they fill the link but not its
+/// queue, in which heartbeats would wait too. The limit doubles per round trip, and shrinks while
+/// round trips are longer than on the idle link. Not thread-safe.
 final class PartWindow {
   private static final long MAX_QUEUE_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /**
-   * The window and the idle round trip are measured anew after this long, as the link may change.
-   */
+  /// The window and the idle round trip are measured anew after this long, as the link may change.
   private static final long EXPIRY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /**
-   * A new measurement raises the idle round trip to at most this value. Otherwise streams that
-   * share a link could take each other's queue for the route, and lengthen it without end.
-   */
+  /// A new measurement raises the idle round trip to at most this value. Otherwise streams that
+  /// share a link could take each other's queue for the route, and lengthen it without end.
   private static final long MAX_REMEASURED_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
-  /** Above this round trip, an idle link keeps up to {@link #MAX_KEPT_PARTS} of its window. */
+  /// Above this round trip, an idle link keeps up to [#MAX_KEPT_PARTS] of its window.
   private static final long DISTANT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private static final int MAX_KEPT_PARTS = 10;
   private static final int MAX_PARTS = 512;
 
-  /** An unacknowledged part, and the number of such parts once it was sent. */
+  /// An unacknowledged part, and the number of such parts once it was sent.
   private record Part(long sentNanos, int inFlight) {}
 
   private final ArrayDeque<Part> inFlight = new ArrayDeque<>();
@@ -55,7 +49,7 @@ final class PartWindow {
     inFlight.add(new Part(now, inFlight.size() + 1));
   }
 
-  /** Records that the peer has read this many parts since the stream opened. */
+  /// Records that the peer has read this many parts since the stream opened.
   void onAcknowledged(long parts, long now) {
     for (; acknowledged < parts && !inFlight.isEmpty(); acknowledged++) {
       boolean wasFull = isFull();

@@ -14,18 +14,16 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Maintains one outgoing connection to a peer, reconnecting with exponential backoff. Each attempt
- * uses a new channel, which resolves the name again and avoids gRPC's own backoff. If the peer does
- * not answer at one address, the next attempt tries the next address. Thread-safe.
- */
+/// Maintains one outgoing connection to a peer, reconnecting with exponential backoff. Each attempt
+/// uses a new channel, which resolves the name again and avoids gRPC's own backoff. If the peer
+/// does not answer at one address, the next attempt tries the next address. Thread-safe.
 final class PeerDialer {
   private static final GuardedLogger log = GuardedLogger.of(PeerDialer.class);
 
-  /** The backoff is reset only after a connection has stayed up for this long. */
+  /// The backoff is reset only after a connection has stayed up for this long.
   private static final long STABLE_CONNECTION_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** How long a peer that has shut down cleanly may take to restart before it is reported. */
+  /// How long a peer that has shut down cleanly may take to restart before it is reported.
   private static final long RESTART_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final TransportContext context;
@@ -35,16 +33,14 @@ final class PeerDialer {
   private final Set<GroupId> groups;
   private volatile @Nullable OutboundPeerStream attempt;
 
-  /** This field and those below are guarded by this object's lock. */
+  /// This field and those below are guarded by this object's lock.
   private List<String> addresses;
 
   private int addressIndex;
   private int timeoutSeconds = DialTimeout.INITIAL_SECONDS;
 
-  /**
-   * Whether the currently selected address of the peer has not been tried yet. If so, the failure
-   * of an attempt on a previous address must not advance the selection past it.
-   */
+  /// Whether the currently selected address of the peer has not been tried yet. If so, the failure
+  /// of an attempt on a previous address must not advance the selection past it.
   private boolean untried;
 
   private String lastConnectedAddress = "";
@@ -57,12 +53,10 @@ final class PeerDialer {
   private boolean lost;
   private boolean closed;
 
-  /**
-   * Creates a dialer without connecting.
-   *
-   * @param addresses one or more addresses, with the preferred one first
-   * @param groups a live view of the peer's groups; call {@link #refresh} after it changes
-   */
+  /// Creates a dialer without connecting.
+  ///
+  /// @param addresses one or more addresses, with the preferred one first
+  /// @param groups a live view of the peer's groups; call [#refresh] after it changes
   PeerDialer(
       TransportContext context,
       NodeId peer,
@@ -92,10 +86,8 @@ final class PeerDialer {
     return groups;
   }
 
-  /**
-   * Attaches the group to the current stream or detaches it. Call when the group opens on this
-   * host, or gains or loses this peer.
-   */
+  /// Attaches the group to the current stream or detaches it. Call when the group opens on this
+  /// host, or gains or loses this peer.
   void refresh(GroupId group) {
     OutboundPeerStream current = attempt;
     if (current != null) {
@@ -103,15 +95,13 @@ final class PeerDialer {
     }
   }
 
-  /**
-   * Returns the current stream to the peer, or empty if there is none that has completed its
-   * handshake.
-   */
+  /// Returns the current stream to the peer, or empty if there is none that has completed its
+  /// handshake.
   Optional<OutboundPeerStream> openStream() {
     return Optional.ofNullable(attempt).filter(current -> current.peer() != null);
   }
 
-  /** Replaces the peer's addresses, and aborts a connection to an address that is now outdated. */
+  /// Replaces the peer's addresses, and aborts a connection to an address that is now outdated.
   void setAddresses(List<String> now) {
     OutboundPeerStream outdated;
     synchronized (this) {
@@ -136,10 +126,8 @@ final class PeerDialer {
     }
   }
 
-  /**
-   * Starts an attempt unless one is active or the dialer is closed. An exception counts as a failed
-   * attempt.
-   */
+  /// Starts an attempt unless one is active or the dialer is closed. An exception counts as a
+  /// failed attempt.
   void dial() {
     OutboundPeerStream next = null;
     try {
@@ -173,11 +161,9 @@ final class PeerDialer {
     }
   }
 
-  /**
-   * Reconnects without waiting for the backoff to end, because an incoming connection shows that
-   * the peer is up. This happens at most once per maximum backoff interval. Otherwise two nodes
-   * whose connections keep failing would trigger each other's reconnects without pause.
-   */
+  /// Reconnects without waiting for the backoff to end, because an incoming connection shows that
+  /// the peer is up. This happens at most once per maximum backoff interval. Otherwise two nodes
+  /// whose connections keep failing would trigger each other's reconnects without pause.
   void skipBackoff() {
     synchronized (this) {
       long now = context.nanoTime();
@@ -194,7 +180,7 @@ final class PeerDialer {
     context.after(0, this::dial); // Creating a channel is slow, so use the timer thread.
   }
 
-  /** Records that the connection attempt succeeded: the peer has answered the handshake. */
+  /// Records that the connection attempt succeeded: the peer has answered the handshake.
   void onOpened(OutboundPeerStream stream) {
     boolean reconnected;
     String stored;
@@ -236,12 +222,12 @@ final class PeerDialer {
     }
   }
 
-  /** Records that the peer has closed an established stream deliberately. */
+  /// Records that the peer has closed an established stream deliberately.
   synchronized void onPeerShutdown() {
     shutdownNanos = context.nanoTime();
   }
 
-  /** Warns that the peer is unreachable, unless it is probably restarting. */
+  /// Warns that the peer is unreachable, unless it is probably restarting.
   void reportUnreachable(String reason) {
     synchronized (this) {
       if (shutdownNanos != null && context.nanoTime() - shutdownNanos < RESTART_NANOS) {
@@ -251,12 +237,12 @@ final class PeerDialer {
     context.warnings.warn("peer gone", peer, openGroups(), reason);
   }
 
-  /** Returns the groups to name in logs. A host also lists peers under names that are no groups. */
+  /// Returns the groups to name in logs. A host also lists peers under names that are no groups.
   List<GroupId> openGroups() {
     return groups.stream().filter(context.groups::contains).toList();
   }
 
-  /** Schedules a reconnect after an attempt has ended. */
+  /// Schedules a reconnect after an attempt has ended.
   void onEnded(OutboundPeerStream stream) {
     synchronized (this) {
       if (attempt != stream) {
@@ -271,10 +257,8 @@ final class PeerDialer {
     scheduleReconnect();
   }
 
-  /**
-   * Schedules the next connection attempt. The backoff delay is measured from the start of the
-   * failed attempt, so time spent waiting for that attempt to time out counts towards it.
-   */
+  /// Schedules the next connection attempt. The backoff delay is measured from the start of the
+  /// failed attempt, so time spent waiting for that attempt to time out counts towards it.
   private void scheduleReconnect() {
     long pauseNanos;
     int generation;
@@ -295,9 +279,7 @@ final class PeerDialer {
     context.after(pauseNanos, () -> onBackoffElapsed(generation));
   }
 
-  /**
-   * Reconnects when a backoff timer fires, unless a newer timer has been started in the meantime.
-   */
+  /// Reconnects when a backoff timer fires, unless a newer timer has been started in the meantime.
   private void onBackoffElapsed(int generation) {
     synchronized (this) {
       if (generation != backoffGeneration) {

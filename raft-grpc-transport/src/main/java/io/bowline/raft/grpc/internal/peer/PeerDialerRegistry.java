@@ -17,24 +17,18 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Owns a host's outgoing connections, which all groups share. Each peer has one for control
- * messages such as votes and heartbeats, one for log entries, and a third once it needs a snapshot.
- * Thread-safe.
- */
+/// Owns a host's outgoing connections, which all groups share. Each peer has one for control
+/// messages such as votes and heartbeats, one for log entries, and a third once it needs a
+/// snapshot. Thread-safe.
 public final class PeerDialerRegistry {
-  /**
-   * The outgoing connections to one peer, each maintained by a {@code PeerDialer}. The first
-   * carries control messages such as votes and heartbeats.
-   */
+  /// The outgoing connections to one peer, each maintained by a `PeerDialer`. The first carries
+  /// control messages such as votes and heartbeats.
   private static final class PeerConnections {
     final Set<GroupId> groups = ConcurrentHashMap.newKeySet();
     final List<PeerDialer> dialers = new CopyOnWriteArrayList<>();
 
-    /**
-     * Groups may know this peer by different lists of addresses. This counts the groups that use
-     * each list. Guarded by the registry's lock.
-     */
+    /// Groups may know this peer by different lists of addresses. This counts the groups that use
+    /// each list. Guarded by the registry's lock.
     final Map<List<String>, Integer> addressRefCounts = new LinkedHashMap<>();
 
     List<String> addresses() {
@@ -44,10 +38,7 @@ public final class PeerDialerRegistry {
 
   private final TransportContext context;
 
-  /**
-   * Each group's peer addresses, as last passed to {@link #setPeers}. Guarded by this object's
-   * lock.
-   */
+  /// Each group's peer addresses, as last passed to [#setPeers]. Guarded by this object's lock.
   private final Map<GroupId, Map<NodeId, List<String>>> members = new HashMap<>();
 
   private final Map<NodeId, PeerConnections> connections = new ConcurrentHashMap<>();
@@ -71,10 +62,8 @@ public final class PeerDialerRegistry {
     reconcile(group, members.remove(group), Map.of());
   }
 
-  /**
-   * Validates an address from the membership. A malformed one is logged and skipped, so that other
-   * members are unaffected.
-   */
+  /// Validates an address from the membership. A malformed one is logged and skipped, so that other
+  /// members are unaffected.
   private boolean isDialable(NodeId peer, String address) {
     try {
       HostPort.parse("address of member " + peer, address);
@@ -85,10 +74,8 @@ public final class PeerDialerRegistry {
     }
   }
 
-  /**
-   * Opens, updates or closes outgoing connections after one group's peers changed. The cost does
-   * not depend on the number of groups.
-   */
+  /// Opens, updates or closes outgoing connections after one group's peers changed. The cost does
+  /// not depend on the number of groups.
   private void reconcile(
       GroupId group, @Nullable Map<NodeId, List<String>> before, Map<NodeId, List<String>> now) {
     Set<NodeId> peers = new LinkedHashSet<>(now.keySet());
@@ -131,7 +118,7 @@ public final class PeerDialerRegistry {
     context.after(0, made::dial); // Creating a channel is slow, so use the timer thread.
   }
 
-  /** Opens the snapshot connection to the peer unless it already exists. */
+  /// Opens the snapshot connection to the peer unless it already exists.
   public synchronized void ensureSnapshotConnection(NodeId peer) {
     PeerConnections known = connections.get(peer);
     if (known != null && known.dialers.size() == 2) {
@@ -139,10 +126,8 @@ public final class PeerDialerRegistry {
     }
   }
 
-  /**
-   * Returns the stream that carries votes and heartbeats to the peer, or empty if it has not
-   * completed its handshake.
-   */
+  /// Returns the stream that carries votes and heartbeats to the peer, or empty if it has not
+  /// completed its handshake.
   public Optional<OutboundPeerStream> controlStream(NodeId peer) {
     PeerConnections known = connections.get(peer);
     return known == null || known.dialers.isEmpty()
@@ -157,12 +142,12 @@ public final class PeerDialerRegistry {
     }
   }
 
-  /** Starts the handshakes of a newly opened group on the existing connections. */
+  /// Starts the handshakes of a newly opened group on the existing connections.
   public void refresh(GroupId group) {
     connections.values().forEach(of -> of.dialers.forEach(dialer -> dialer.refresh(group)));
   }
 
-  /** Skips the reconnect backoff for a peer that has just connected to this host. */
+  /// Skips the reconnect backoff for a peer that has just connected to this host.
   public void onInboundConnection(NodeId peer) {
     PeerConnections known = connections.get(peer);
     if (known != null) {

@@ -27,15 +27,13 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The logic common to both ends of a stream between two nodes. Packets are delivered to the host's
- * {@code TransportHandler} immediately, in arrival order.
- *
- * <p>{@link #handlerLock} is held while that handler runs. To avoid deadlock, it is never acquired
- * while another lock is held, and methods that the handler may call never acquire it.
- */
+/// The logic common to both ends of a stream between two nodes. Packets are delivered to the host's
+/// `TransportHandler` immediately, in arrival order.
+///
+/// [#handlerLock] is held while that handler runs. To avoid deadlock, it is never acquired while
+/// another lock is held, and methods that the handler may call never acquire it.
 public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
-  /** Extra queue space for handshake messages: enough for one message for each of 32,768 groups. */
+  /// Extra queue space for handshake messages: enough for one message for each of 32,768 groups.
   private static final long MAX_QUEUED_HANDSHAKE_BYTES = 32L << 20;
 
   final TransportContext context;
@@ -44,10 +42,8 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
   final ReentrantLock handlerLock = new ReentrantLock();
   final Map<GroupId, GroupStreamBinding> bindings = new ConcurrentHashMap<>();
 
-  /**
-   * The state of each group on this stream, keyed by the number that identifies the group in the
-   * remote side's packets.
-   */
+  /// The state of each group on this stream, keyed by the number that identifies the group in the
+  /// remote side's packets.
   private final Map<Integer, GroupStreamBinding> bindingsByRemoteNumber = new ConcurrentHashMap<>();
 
   private final Set<Integer> usedGroupNumbers = ConcurrentHashMap.newKeySet();
@@ -67,44 +63,37 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
             this);
   }
 
-  /** Returns the node that this side dialed, or {@code null} for an inbound stream. */
+  /// Returns the node that this side dialed, or `null` for an inbound stream.
   abstract @Nullable NodeId expectedPeer();
 
-  /**
-   * Called after the remote node has identified itself in its first message and has been accepted.
-   */
+  /// Called after the remote node has identified itself in its first message and has been accepted.
   abstract void onOpened(LocalNode node);
 
-  /** Handles a group handshake message from the remote side. */
+  /// Handles a group handshake message from the remote side.
   abstract void onHandshake(Packet.Handshake handshake) throws IOException;
 
-  /** Handles a received message that belongs to no Raft group. */
+  /// Handles a received message that belongs to no Raft group.
   abstract void onHostMessage(Payload content) throws IOException;
 
-  /** Called when the remote side refuses a group or stops serving it. */
+  /// Called when the remote side refuses a group or stops serving it.
   abstract void onRemoteRefusal(GroupStreamBinding binding, String reason, boolean notServed);
 
-  /** Called after this side has refused a group's handshake. */
+  /// Called after this side has refused a group's handshake.
   abstract void onLocalRefusal(GroupStreamBinding binding);
 
-  /** Returns gRPC's connection attributes. Valid after the first message has arrived. */
+  /// Returns gRPC's connection attributes. Valid after the first message has arrived.
   abstract Attributes attributes();
 
-  /**
-   * Describes the remote side for logs. Works even before the remote node has identified itself.
-   */
+  /// Describes the remote side for logs. Works even before the remote node has identified itself.
   abstract String remote();
 
-  /** Closes the call after the send queue has drained or the grace period has expired. */
+  /// Closes the call after the send queue has drained or the grace period has expired.
   abstract void endCall(String reason);
 
-  /** Closes the call immediately. */
+  /// Closes the call immediately.
   abstract void abortCall(String reason);
 
-  /**
-   * Returns the node at the other end, or {@code null} until it has identified itself and been
-   * accepted.
-   */
+  /// Returns the node at the other end, or `null` until it has identified itself and been accepted.
   final @Nullable LocalNode peer() {
     return peer;
   }
@@ -182,9 +171,7 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
     onOpened(hello.node());
   }
 
-  /**
-   * Checks the claimed node ID against the certificate. Returns the reason for rejection, or null.
-   */
+  /// Checks the claimed node ID against the certificate. Returns the reason for rejection, or null.
   private @Nullable String identityProblem(NodeId claimed) {
     try {
       Caller proven = context.accessControl.authenticateNode(attributes());
@@ -238,23 +225,21 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
     }
   }
 
-  /** Called for each Raft message from a replica that its group has admitted. */
+  /// Called for each Raft message from a replica that its group has admitted.
   void onMemberMessage() {}
 
-  /** Queues a Raft message. Returns false if the send queue is full. */
+  /// Queues a Raft message. Returns false if the send queue is full.
   boolean send(Packet.Raft packet) {
     return sendBuffer.offer(packet);
   }
 
-  /** Returns the object that holds the group's state on this stream, creating it if necessary. */
+  /// Returns the object that holds the group's state on this stream, creating it if necessary.
   final GroupStreamBinding bindingFor(GroupId group) {
     return bindings.computeIfAbsent(group, g -> new GroupStreamBinding(this, g, nextGroupNumber()));
   }
 
-  /**
-   * Returns an unused group number. Peers reject numbers above {@code MAX_GROUPS}, so they wrap
-   * around. Cycling delays reuse, so a late packet is not attributed to another group.
-   */
+  /// Returns an unused group number. Peers reject numbers above `MAX_GROUPS`, so they wrap around.
+  /// Cycling delays reuse, so a late packet is not attributed to another group.
   private int nextGroupNumber() {
     for (int i = 0; i < NetworkInputChecks.MAX_GROUPS; i++) {
       lastGroupNumber = lastGroupNumber % NetworkInputChecks.MAX_GROUPS + 1;
@@ -266,23 +251,21 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
         "two hosts can share at most " + NetworkInputChecks.MAX_GROUPS + " groups");
   }
 
-  /** Records the number that the remote side's packets will carry in place of this group's ID. */
+  /// Records the number that the remote side's packets will carry in place of this group's ID.
   final void setRemoteNumber(int number, GroupStreamBinding binding) {
     bindingsByRemoteNumber.remove(binding.remoteNumber, binding);
     binding.remoteNumber = number;
     bindingsByRemoteNumber.put(number, binding);
   }
 
-  /** Delivers a message of one group's handshake to the host's {@code TransportHandler}. */
+  /// Delivers a message of one group's handshake to the host's `TransportHandler`.
   final void deliverHandshake(GroupStreamBinding binding, HandshakeMessage content) {
     binding.knownToHandler = true;
     context.handler.handshakeReceived(binding, content);
   }
 
-  /**
-   * Stops the group's Raft messages on this stream after its handshake was refused. Reports the
-   * refusal to the host, unless the host was never told about the group on this stream.
-   */
+  /// Stops the group's Raft messages on this stream after its handshake was refused. Reports the
+  /// refusal to the host, unless the host was never told about the group on this stream.
   final void notifyRefused(GroupStreamBinding binding, String reason) {
     binding.revokeAdmission();
     if (binding.knownToHandler) {
@@ -290,7 +273,7 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
     }
   }
 
-  /** Detaches a group from this stream. Returns false if it was already detached. */
+  /// Detaches a group from this stream. Returns false if it was already detached.
   final boolean unbind(GroupStreamBinding binding) {
     binding.end();
     bindingsByRemoteNumber.remove(binding.remoteNumber, binding);
@@ -301,10 +284,8 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
     return removed;
   }
 
-  /**
-   * Notifies the host that a group was detached from this stream, unless the host was never told
-   * that it was attached. The caller must hold {@code handlerLock}.
-   */
+  /// Notifies the host that a group was detached from this stream, unless the host was never told
+  /// that it was attached. The caller must hold `handlerLock`.
   final void notifyClosed(GroupStreamBinding binding) {
     if (binding.knownToHandler) {
       binding.knownToHandler = false;
@@ -312,9 +293,8 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
     }
   }
 
-  /**
-   * Detaches a group that this host has closed from the stream, and notifies the peer. Thread-safe.
-   */
+  /// Detaches a group that this host has closed from the stream, and notifies the peer.
+  /// Thread-safe.
   public final void groupClosed(GroupId group) {
     GroupStreamBinding binding = bindings.get(group);
     if (binding != null && unbind(binding)) {
@@ -330,10 +310,8 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
     onLocalRefusal(binding);
   }
 
-  /**
-   * Queues a handshake packet or an acknowledgement. Such packets may exceed the send queue's
-   * normal limit by {@code MAX_QUEUED_HANDSHAKE_BYTES}; beyond that, the stream is aborted.
-   */
+  /// Queues a handshake packet or an acknowledgement. Such packets may exceed the send queue's
+  /// normal limit by `MAX_QUEUED_HANDSHAKE_BYTES`; beyond that, the stream is aborted.
   final void sendHandshake(Packet packet) {
     if (sendBuffer.queuedBytes() > context.limits.queueBytes(kind) + MAX_QUEUED_HANDSHAKE_BYTES) {
       context.warnings.warn(
@@ -344,7 +322,7 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
     }
   }
 
-  /** Discards queued packets, sends the reason to the peer and closes the stream. Thread-safe. */
+  /// Discards queued packets, sends the reason to the peer and closes the stream. Thread-safe.
   final void reset(String reason) {
     if (ended) {
       return;
@@ -355,36 +333,34 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
     end(reason);
   }
 
-  /** Closes the stream gracefully, after sending the queued packets. Thread-safe. */
+  /// Closes the stream gracefully, after sending the queued packets. Thread-safe.
   final void end(String reason) {
     markEnded();
     endCall(reason);
   }
 
-  /** Closes the stream immediately, for example after a protocol error. Thread-safe. */
+  /// Closes the stream immediately, for example after a protocol error. Thread-safe.
   final void abort(String reason) {
     markEnded();
     abortCall(reason);
   }
 
-  /** Aborts this stream after an unexpected exception. Other streams are unaffected. */
+  /// Aborts this stream after an unexpected exception. Other streams are unaffected.
   @Override
   public final void onFailure(Throwable why) {
     context.warnings.warn("a stream failed", name(), NetworkInputChecks.sanitize(why.toString()));
     abort("failed: " + NetworkInputChecks.sanitize(why.toString()));
   }
 
-  /** Stops all traffic on this stream now. The host is notified later, from the timer thread. */
+  /// Stops all traffic on this stream now. The host is notified later, from the timer thread.
   private void markEnded() {
     ended = true;
     bindings.values().forEach(GroupStreamBinding::end);
     context.after(0, this::onClosed);
   }
 
-  /**
-   * Unregisters the closed stream, and notifies the host for each group that used it. May be called
-   * repeatedly.
-   */
+  /// Unregisters the closed stream, and notifies the host for each group that used it. May be
+  /// called repeatedly.
   final void onClosed() {
     ended = true;
     boolean wasOpen = context.streams.remove(this);
@@ -401,10 +377,8 @@ public abstract class PeerStream implements StreamSendBuffer.Sink<Packet> {
     }
   }
 
-  /**
-   * Runs a task under the lock that serializes this stream's callbacks to the host, unless the
-   * transport is closed. An exception aborts only this stream.
-   */
+  /// Runs a task under the lock that serializes this stream's callbacks to the host, unless the
+  /// transport is closed. An exception aborts only this stream.
   final void withHandlerLock(Runnable task) {
     handlerLock.lock();
     try {

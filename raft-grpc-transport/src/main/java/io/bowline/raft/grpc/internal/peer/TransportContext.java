@@ -25,12 +25,10 @@ import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The state and collaborators that all connections of one host share. Thread-safe. */
+/// The state and collaborators that all connections of one host share. Thread-safe.
 public final class TransportContext {
-  /**
-   * Routing key for outgoing messages. It includes the peer's incarnation (the ID of its data
-   * directory), so a message never reaches another replica with the same node ID.
-   */
+  /// Routing key for outgoing messages. It includes the peer's incarnation (the ID of its data
+  /// directory), so a message never reaches another replica with the same node ID.
   record Route(GroupId group, Peer peer, ConnectionKind kind, boolean outbound) {
     // Written out because the generated methods are slow until the JIT has optimized them.
     @Override
@@ -60,7 +58,7 @@ public final class TransportContext {
   public final Set<GroupId> groups = ConcurrentHashMap.newKeySet();
   final Map<Route, GroupStreamBinding> routes = new ConcurrentHashMap<>();
 
-  /** All inbound and outbound streams whose remote node has identified itself and been accepted. */
+  /// All inbound and outbound streams whose remote node has identified itself and been accepted.
   public final Set<PeerStream> streams = ConcurrentHashMap.newKeySet();
 
   final PeerExitDetector exitDetector = new PeerExitDetector(this);
@@ -96,12 +94,12 @@ public final class TransportContext {
     return new Packet.NodeHello(HelloValidator.PROTOCOL, local, kind.code(), BuildVersion.NUMBER);
   }
 
-  /** Returns an ID for a new outgoing connection. IDs increase from 1. */
+  /// Returns an ID for a new outgoing connection. IDs increase from 1.
   long nextConnectionId() {
     return connections.incrementAndGet();
   }
 
-  /** Reports that the peer has connected to this host, so it is probably reachable. */
+  /// Reports that the peer has connected to this host, so it is probably reachable.
   void onInboundConnection(NodeId peer) {
     onInboundConnection.accept(peer);
   }
@@ -116,7 +114,7 @@ public final class TransportContext {
     return link != null && link.send(message);
   }
 
-  /** Closes every stream that carries this group's Raft messages to or from the given replica. */
+  /// Closes every stream that carries this group's Raft messages to or from the given replica.
   public void reset(GroupId group, Peer peer, String reason) {
     for (ConnectionKind kind : ConnectionKind.values()) {
       for (boolean outbound : new boolean[] {true, false}) {
@@ -128,7 +126,7 @@ public final class TransportContext {
     }
   }
 
-  /** Runs a task on the timer thread after a delay. Does nothing once the transport is closed. */
+  /// Runs a task on the timer thread after a delay. Does nothing once the transport is closed.
   public void after(long nanos, Runnable task) {
     timer.after(nanos, task);
   }
@@ -141,17 +139,15 @@ public final class TransportContext {
     return closed;
   }
 
-  /**
-   * Prevents further callbacks to the host's {@code TransportHandler}, and waits briefly for those
-   * in progress.
-   */
+  /// Prevents further callbacks to the host's `TransportHandler`, and waits briefly for those in
+  /// progress.
   public void close() {
     closed = true;
     streams.forEach(stream -> awaitCallback(stream.handlerLock));
     awaitCallback(exitDetector.handlerLock);
   }
 
-  /** Waits up to one second for the callback that holds the lock to finish. */
+  /// Waits up to one second for the callback that holds the lock to finish.
   private static void awaitCallback(ReentrantLock held) {
     try {
       if (held.tryLock(CALLBACK_TIMEOUT_NANOS, TimeUnit.NANOSECONDS)) {

@@ -1,4 +1,4 @@
-/** Owns the connections and streams between nodes. Not part of the public API. */
+/// Owns the connections and streams between nodes. Not part of the public API.
 @NullMarked
 package io.bowline.raft.grpc.internal.peer;
 

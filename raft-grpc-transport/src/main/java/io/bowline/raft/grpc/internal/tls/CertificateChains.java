@@ -8,20 +8,16 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/**
- * Finds the issuers of a certificate. The JDK's trust manager validates a chain but does not reveal
- * the path that it used.
- *
- * <p>A chain starts with the leaf. Like the JDK, these methods accept the remaining certificates in
- * any order.
- */
+/// Finds the issuers of a certificate. The JDK's trust manager validates a chain but does not
+/// reveal the path that it used.
+///
+/// A chain starts with the leaf. Like the JDK, these methods accept the remaining certificates in
+/// any order.
 final class CertificateChains {
   private CertificateChains() {}
 
-  /**
-   * Returns the leaf and its issuers, up to a trusted CA or as far as they are known. If a CA has
-   * several certificates, the path uses the one that expires last.
-   */
+  /// Returns the leaf and its issuers, up to a trusted CA or as far as they are known. If a CA has
+  /// several certificates, the path uses the one that expires last.
   static List<X509Certificate> path(List<X509Certificate> chain, List<X509Certificate> trusted) {
     List<X509Certificate> path = new ArrayList<>();
     List<X509Certificate> remaining = new ArrayList<>(chain);
@@ -38,11 +34,9 @@ final class CertificateChains {
     return List.copyOf(path);
   }
 
-  /**
-   * Finds an issuer of the leaf that itself has an identity. Such a certificate belongs to a node,
-   * client or operator, and must not act as a CA. All possible issuers are searched, because the
-   * peer supplies the chain and could add a second, harmless path to hide the real one.
-   */
+  /// Finds an issuer of the leaf that itself has an identity. Such a certificate belongs to a node,
+  /// client or operator, and must not act as a CA. All possible issuers are searched, because the
+  /// peer supplies the chain and could add a second, harmless path to hide the real one.
   static Optional<X509Certificate> issuerWithIdentity(
       List<X509Certificate> chain, List<X509Certificate> trusted, IdentityMapper names) {
     X509Certificate leaf = chain.getFirst();
@@ -57,10 +51,8 @@ final class CertificateChains {
         .findFirst();
   }
 
-  /**
-   * Returns whether the leaf has the same subject and public key as a trusted certificate. The JDK
-   * trusts such a leaf regardless of who signed it.
-   */
+  /// Returns whether the leaf has the same subject and public key as a trusted certificate. The JDK
+  /// trusts such a leaf regardless of who signed it.
   private static boolean hasSameSubjectAndKey(X509Certificate leaf, X509Certificate trusted) {
     return leaf.getSubjectX500Principal().equals(trusted.getSubjectX500Principal())
         && leaf.getPublicKey().equals(trusted.getPublicKey());

@@ -17,10 +17,8 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A private key and its certificate chain, as a key manager that always presents them. The key is
- * never exported, so it may reside in a hardware module. Immutable.
- */
+/// A private key and its certificate chain, as a key manager that always presents them. The key is
+/// never exported, so it may reside in a hardware module. Immutable.
 public final class CertifiedKey extends X509ExtendedKeyManager {
   private static final String ALIAS = "bowline";
   private static final byte[] CHALLENGE = {1};
@@ -33,9 +31,7 @@ public final class CertifiedKey extends X509ExtendedKeyManager {
     this.chain = chain;
   }
 
-  /**
-   * Finds the key's certificate among certificates in any order, and sorts its issuers after it.
-   */
+  /// Finds the key's certificate among certificates in any order, and sorts its issuers after it.
   static CertifiedKey of(PrivateKey key, List<X509Certificate> certificates)
       throws GeneralSecurityException {
     String algorithm =
@@ -85,12 +81,12 @@ public final class CertifiedKey extends X509ExtendedKeyManager {
     }
   }
 
-  /** Returns the certificates, leaf first. */
+  /// Returns the certificates, leaf first.
   List<X509Certificate> chain() {
     return chain;
   }
 
-  /** Ignores a suffix such as that of {@code EC/secp256r1}, which Bouncy Castle's TLS adds. */
+  /// Ignores a suffix such as that of `EC/secp256r1`, which Bouncy Castle's TLS adds.
   private @Nullable String aliasFor(String... keyTypes) {
     String own = chain.getFirst().getPublicKey().getAlgorithm();
     return Arrays.stream(keyTypes).anyMatch(type -> own.equals(type) || type.startsWith(own + "/"))

@@ -12,31 +12,29 @@ import javax.crypto.Cipher;
 import javax.crypto.spec.GCMParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
-/**
- * Makes the JIT compiler optimize AES-GCM, once per JVM, on a background thread.
- *
- * <p>The JDK uses the processor's AES instructions only in fully optimized code, and a large record
- * takes over a hundred times as long until then. The compiler chooses methods by their number of
- * calls, so the few large records of a busy connection leave the cipher waiting behind all other
- * code. This class encrypts many small records instead.
- *
- * <p>Thread-safe.
- */
+/// Makes the JIT compiler optimize AES-GCM, once per JVM, on a background thread.
+///
+/// The JDK uses the processor's AES instructions only in fully optimized code, and a large record
+/// takes over a hundred times as long until then. The compiler chooses methods by their number of
+/// calls, so the few large records of a busy connection leave the cipher waiting behind all other
+/// code. This class encrypts many small records instead.
+///
+/// Thread-safe.
 public final class CipherWarmup {
-  /** A client that transfers less, such as a command-line tool, would not recover the cost. */
+  /// A client that transfers less, such as a command-line tool, would not recover the cost.
   private static final long MIN_CLIENT_BYTES = 1 << 20;
 
-  /** Enough calls on each path for the compiler to queue it. */
+  /// Enough calls on each path for the compiler to queue it.
   private static final int FAST_RECORDS = 24_000;
 
-  /** The compiler drops a queued method that has not run for 50 ms, so these records follow. */
+  /// The compiler drops a queued method that has not run for 50 ms, so these records follow.
   private static final int SLOW_RECORDS = 1_000;
 
   private static final long SLOW_RECORD_NANOS = 5_000_000;
   private static final int SMALL_RECORD_BYTES = 97;
   private static final int LARGE_RECORD_BYTES = 16 << 10;
 
-  /** Odd, so that large records alternate between the two buffers. */
+  /// Odd, so that large records alternate between the two buffers.
   private static final int LARGE_RECORD_INTERVAL = 499;
 
   private static final AtomicBoolean STARTED = new AtomicBoolean();
@@ -44,7 +42,7 @@ public final class CipherWarmup {
 
   private CipherWarmup() {}
 
-  /** Starts the warm-up, unless it has already started. */
+  /// Starts the warm-up, unless it has already started.
   public static void start() {
     if (STARTED.compareAndSet(false, true)) {
       try {
@@ -57,7 +55,7 @@ public final class CipherWarmup {
     }
   }
 
-  /** Counts the bytes that a client sends or receives over TLS, and starts once they add up. */
+  /// Counts the bytes that a client sends or receives over TLS, and starts once they add up.
   public static void countClientBytes(int bytes) {
     if (!isStarted() && CLIENT_BYTES.addAndGet(bytes) >= MIN_CLIENT_BYTES) {
       start();
@@ -85,11 +83,9 @@ public final class CipherWarmup {
     }
   }
 
-  /**
-   * Uses the cipher as the JDK's TLS 1.3 does: in place, with a header, on heap and direct buffers,
-   * and with records of many lengths. The compiler omits every path that it has not seen, so the
-   * first real record on such a path would discard the optimized code.
-   */
+  /// Uses the cipher as the JDK's TLS 1.3 does: in place, with a header, on heap and direct
+  /// buffers, and with records of many lengths. The compiler omits every path that it has not seen,
+  /// so the first real record on such a path would discard the optimized code.
   static void encryptAndDecrypt(Cipher cipher, int records) throws GeneralSecurityException {
     SecretKeySpec key = new SecretKeySpec(new byte[16], "AES"); // It protects nothing.
     byte[] header = new byte[5];

@@ -23,21 +23,19 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Validates certificate chains: the peer's during a handshake, and this side's own before use.
- *
- * <p>A chain must lead to a trusted CA, or satisfy the user's trust manager. Its leaf must carry an
- * identity, a name of the form {@code bowline://CLUSTER/ROLE/NAME}, for this cluster, and no issuer
- * may carry one. The identity replaces host name verification, because a host name does not prove
- * membership. Thread-safe.
- */
+/// Validates certificate chains: the peer's during a handshake, and this side's own before use.
+///
+/// A chain must lead to a trusted CA, or satisfy the user's trust manager. Its leaf must carry an
+/// identity, a name of the form `bowline://CLUSTER/ROLE/NAME`, for this cluster, and no issuer may
+/// carry one. The identity replaces host name verification, because a host name does not prove
+/// membership. Thread-safe.
 final class ClusterTrustManager extends X509ExtendedTrustManager {
-  /** The authentication type that the JDK passes for a TLS 1.3 server. Ignored for clients. */
+  /// The authentication type that the JDK passes for a TLS 1.3 server. Ignored for clients.
   private static final String TLS13_AUTH_TYPE = "UNKNOWN";
 
   private final List<X509Certificate> trusted;
 
-  /** Validates chains against {@link #trusted}. Null if the user's manager lists no CAs. */
+  /// Validates chains against [#trusted]. Null if the user's manager lists no CAs.
   private final @Nullable X509TrustManager pkixTrustManager;
 
   private final @Nullable X509TrustManager userTrustManager;
@@ -73,7 +71,7 @@ final class ClusterTrustManager extends X509ExtendedTrustManager {
     return (X509TrustManager) factory.getTrustManagers()[0];
   }
 
-  /** Returns why a peer with the same CAs would reject this side's chain now, or null. */
+  /// Returns why a peer with the same CAs would reject this side's chain now, or null.
   @Nullable String ownChainProblem(List<X509Certificate> ownChain) {
     X509Certificate[] chain = ownChain.toArray(X509Certificate[]::new);
     String asClient = problem(chain, false, () -> validateOwn(chain, false));
@@ -84,7 +82,7 @@ final class ClusterTrustManager extends X509ExtendedTrustManager {
         : asClient;
   }
 
-  /** Warns about a leaf that can sign certificates. OpenSSL creates such leaves by default. */
+  /// Warns about a leaf that can sign certificates. OpenSSL creates such leaves by default.
   void warnIfCa(X509Certificate leaf) {
     if (leaf.getBasicConstraints() >= 0) {
       warnings.warnUntrusted(
@@ -114,11 +112,9 @@ final class ClusterTrustManager extends X509ExtendedTrustManager {
     return problem == null ? identityProblem(chain[0], asServer) : problem;
   }
 
-  /**
-   * Returns an error if an issuer in the chain has a {@code bowline://} or mapped name, which
-   * identifies a node, client or operator; otherwise null. Without this check, a client whose
-   * certificate has CA:TRUE could issue itself a certificate with any name.
-   */
+  /// Returns an error if an issuer in the chain has a `bowline://` or mapped name, which identifies
+  /// a node, client or operator; otherwise null. Without this check, a client whose certificate has
+  /// CA:TRUE could issue itself a certificate with any name.
   private @Nullable String issuerProblem(X509Certificate[] chain) {
     return CertificateChains.issuerWithIdentity(List.of(chain), trusted, names)
         .map(issuer ->
@@ -128,7 +124,7 @@ final class ClusterTrustManager extends X509ExtendedTrustManager {
         .orElse(null);
   }
 
-  /** Does not consult the user's manager, which may work only during a handshake. */
+  /// Does not consult the user's manager, which may work only during a handshake.
   private void validateOwn(X509Certificate[] chain, boolean asServer) throws CertificateException {
     if (pkixTrustManager != null) {
       validate(pkixTrustManager, chain, TLS13_AUTH_TYPE, asServer);
@@ -230,10 +226,8 @@ final class ClusterTrustManager extends X509ExtendedTrustManager {
     check(chain, authType, true, engine);
   }
 
-  /**
-   * Returns no issuers, so that a client always presents its certificate and any problem with it
-   * can be reported.
-   */
+  /// Returns no issuers, so that a client always presents its certificate and any problem with it
+  /// can be reported.
   @Override
   public X509Certificate[] getAcceptedIssuers() {
     return new X509Certificate[0];

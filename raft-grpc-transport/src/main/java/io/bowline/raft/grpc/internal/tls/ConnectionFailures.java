@@ -16,34 +16,30 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Explains why a connection failed. A certificate is mentioned only if one side rejected it or it
- * has a known defect, because handshakes also fail when a machine is merely slow.
- *
- * <p>The JDK reveals TLS alerts only in exception messages, so this class matches their text.
- */
+/// Explains why a connection failed. A certificate is mentioned only if one side rejected it or it
+/// has a known defect, because handshakes also fail when a machine is merely slow.
+///
+/// The JDK reveals TLS alerts only in exception messages, so this class matches their text.
 public final class ConnectionFailures {
   private static final String CLOSED = "the remote side closed the connection";
   private static final Pattern CERTIFICATE_ALERT =
       Pattern.compile("Received fatal alert: (\\w*certificate\\w*|unknown_ca)");
 
-  /**
-   * A client that gives up before it has the handshake keys sends an unencrypted alert. The server
-   * reports that alert as a record that is too short to decrypt.
-   */
+  /// A client that gives up before it has the handshake keys sends an unencrypted alert. The server
+  /// reports that alert as a record that is too short to decrypt.
   private static final Pattern ABANDONED =
       Pattern.compile("Insufficient buffer remaining for AEAD|close_notify|user_canceled");
 
   private ConnectionFailures() {}
 
-  /** Whether either side rejected the other's certificate in the TLS handshake. */
+  /// Whether either side rejected the other's certificate in the TLS handshake.
   public static boolean isCertificateRejection(Status status) {
     return CauseChain.of(status.getCause()).stream()
         .anyMatch(
             cause -> cause instanceof CertificateException || certificateAlert(cause) != null);
   }
 
-  /** Explains the failed TLS handshake of an accepted connection. */
+  /// Explains the failed TLS handshake of an accepted connection.
   static String describeIncoming(Throwable error, TlsContext tls) {
     String known = describeTlsError(error, tls);
     if (known != null) {
@@ -54,7 +50,7 @@ public final class ConnectionFailures {
         : NetworkInputChecks.sanitize(error);
   }
 
-  /** Explains why an outgoing stream closed. */
+  /// Explains why an outgoing stream closed.
   static String describeOutgoing(Status status, boolean wasOpen, @Nullable TlsContext tls) {
     // Mixed gRPC modules fail in a client only once it connects.
     if (status.getCause() instanceof LinkageError error) {

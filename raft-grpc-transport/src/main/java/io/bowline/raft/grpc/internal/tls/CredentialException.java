@@ -9,7 +9,7 @@ import java.security.NoSuchAlgorithmException;
 import java.security.Security;
 import org.jspecify.annotations.Nullable;
 
-/** Reports an unusable key or certificate. The message is phrased to follow a setting's name. */
+/// Reports an unusable key or certificate. The message is phrased to follow a setting's name.
 final class CredentialException extends GeneralSecurityException {
   private static final long serialVersionUID = 1L;
 
@@ -26,9 +26,7 @@ final class CredentialException extends GeneralSecurityException {
     super(message, cause);
   }
 
-  /**
-   * Returns the attempt's result. On failure, records a problem of the setting and returns null.
-   */
+  /// Returns the attempt's result. On failure, records a problem of the setting and returns null.
   static <T> @Nullable T collect(String setting, Problems problems, Attempt<T> attempt) {
     try {
       return attempt.run();

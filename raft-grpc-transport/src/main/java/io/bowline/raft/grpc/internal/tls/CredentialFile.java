@@ -16,11 +16,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The content of a file, or the error from reading it. Comparing two instances detects any change.
- *
- * @param setting the setting's name and the path, for error messages
- */
+/// The content of a file, or the error from reading it. Comparing two instances detects any change.
+///
+/// @param setting the setting's name and the path, for error messages
 record CredentialFile(String setting, ByteBuffer content, @Nullable String readError) {
   private static final int MAX_FILE_BYTES = 1 << 20;
   private static final int JKS_MAGIC = 0xFEEDFEED;
@@ -61,7 +59,7 @@ record CredentialFile(String setting, ByteBuffer content, @Nullable String readE
     return bytes;
   }
 
-  /** Parses one or more certificates from PEM, DER or PKCS #7. */
+  /// Parses one or more certificates from PEM, DER or PKCS #7.
   List<X509Certificate> certificates() throws GeneralSecurityException {
     List<X509Certificate> found = new ArrayList<>();
     List<byte[]> blocks = isDer() ? List.of(bytes()) : PemParser.certificates(bytes());
@@ -99,7 +97,7 @@ record CredentialFile(String setting, ByteBuffer content, @Nullable String readE
     return store;
   }
 
-  /** Distinguishes DER from text. Throws for a key store, which belongs in another setting. */
+  /// Distinguishes DER from text. Throws for a key store, which belongs in another setting.
   private boolean isDer() throws CredentialException {
     byte[] bytes = bytes();
     boolean isDer = !PemParser.isPem(bytes) && DerValue.isSequence(bytes);

@@ -8,16 +8,14 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 
-/**
- * One ASN.1 value in DER encoding, for which the JDK has no public API. Used only for local key
- * files, never for network input. Malformed data causes an {@link IllegalArgumentException}.
- */
+/// One ASN.1 value in DER encoding, for which the JDK has no public API. Used only for local key
+/// files, never for network input. Malformed data causes an [IllegalArgumentException].
 final class DerValue {
   static final int INTEGER = 0x02;
   static final int OCTET_STRING = 0x04;
   static final int SEQUENCE = 0x30;
 
-  /** Marks a length byte that holds the number of length bytes that follow it. */
+  /// Marks a length byte that holds the number of length bytes that follow it.
   private static final int LONG_FORM = 0x80;
 
   final int tag;
@@ -38,7 +36,7 @@ final class DerValue {
     return new DerValue(ByteBuffer.wrap(der));
   }
 
-  /** Whether the data starts with a well-formed sequence of at least two values. */
+  /// Whether the data starts with a well-formed sequence of at least two values.
   static boolean isSequence(byte[] der) {
     try {
       DerValue value = parse(der);

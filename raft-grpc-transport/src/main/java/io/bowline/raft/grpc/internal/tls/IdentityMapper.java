@@ -18,12 +18,9 @@ import java.util.stream.Stream;
 import javax.security.auth.x500.X500Principal;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Determines a certificate's identity from its subject alternative names. The identity is its
- * single name of the form {@code bowline://CLUSTER/ROLE/NAME}. If it has no {@code bowline://}
- * name, the user's rules translate its other URI and DNS names. No name is looked up in DNS.
- * Immutable.
- */
+/// Determines a certificate's identity from its subject alternative names. The identity is its
+/// single name of the form `bowline://CLUSTER/ROLE/NAME`. If it has no `bowline://` name, the
+/// user's rules translate its other URI and DNS names. No name is looked up in DNS. Immutable.
 public final class IdentityMapper {
   private static final String IDENTITY_FORMAT =
       "bowline://CLUSTER/node/ID, bowline://CLUSTER/client/NAME or bowline://CLUSTER/admin/NAME";
@@ -34,7 +31,7 @@ public final class IdentityMapper {
   private static final int DNS_NAME = 2;
   private static final int URI_NAME = 6;
 
-  /** The text of an identity, and whether a DNS label supplied part of it. */
+  /// The text of an identity, and whether a DNS label supplied part of it.
   private record Candidate(String text, boolean ignoresCase) {
     boolean isSameAs(Candidate other) {
       return (ignoresCase || other.ignoresCase)
@@ -72,7 +69,7 @@ public final class IdentityMapper {
 
   private final List<Rule> rules = new ArrayList<>();
 
-  /** Compiles pairs of a name pattern and an identity. Adds invalid pairs to {@code problems}. */
+  /// Compiles pairs of a name pattern and an identity. Adds invalid pairs to `problems`.
   public IdentityMapper(List<Map.Entry<String, String>> mappings, Problems problems) {
     for (Map.Entry<String, String> mapping : mappings) {
       String name = mapping.getKey();
@@ -93,7 +90,7 @@ public final class IdentityMapper {
     }
   }
 
-  /** Returns the certificate's identity, or null if it has none or more than one. */
+  /// Returns the certificate's identity, or null if it has none or more than one.
   Certificates.@Nullable Name name(X509Certificate certificate) {
     List<Candidate> found =
         identities(certificate).stream()
@@ -109,12 +106,12 @@ public final class IdentityMapper {
         found.getFirst().ignoresCase);
   }
 
-  /** Whether the certificate has any identity, even a malformed or ambiguous one. */
+  /// Whether the certificate has any identity, even a malformed or ambiguous one.
   boolean hasIdentity(X509Certificate certificate) {
     return !identities(certificate).isEmpty();
   }
 
-  /** Explains why {@link #name} returned null. The text is phrased to follow a subject. */
+  /// Explains why [#name] returned null. The text is phrased to follow a subject.
   String missingIdentity(X509Certificate certificate) {
     List<String> names =
         Stream.concat(
@@ -160,7 +157,7 @@ public final class IdentityMapper {
     return "the certificate of " + describe(certificate) + ", is refused: " + why;
   }
 
-  /** Describes a certificate for logs. Its names are untrusted, so they are sanitized. */
+  /// Describes a certificate for logs. Its names are untrusted, so they are sanitized.
   String describe(X509Certificate certificate) {
     Certificates.Name name = name(certificate);
     return (name == null ? quoted(certificate.getSubjectX500Principal()) : name)

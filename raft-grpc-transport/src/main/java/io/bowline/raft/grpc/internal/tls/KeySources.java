@@ -23,7 +23,7 @@ import java.util.stream.Stream;
 import javax.net.ssl.X509KeyManager;
 import org.jspecify.annotations.Nullable;
 
-/** Creates the sources of this side's key. Each checks that the certificate has an identity. */
+/// Creates the sources of this side's key. Each checks that the certificate has an identity.
 public final class KeySources {
   private final IdentityMapper names;
   private final char @Nullable [] keyPassword;
@@ -36,9 +36,7 @@ public final class KeySources {
     this.keyAlias = keyAlias;
   }
 
-  /**
-   * Returns the source for a client without a certificate. It loads null and reports no problem.
-   */
+  /// Returns the source for a client without a certificate. It loads null and reports no problem.
   public static CredentialSource<CertifiedKey> none() {
     return () -> new Content<>(List.of(), _ -> null);
   }
@@ -63,7 +61,7 @@ public final class KeySources {
     };
   }
 
-  /** Copies the key at once, because a key store is not safe to read while its owner changes it. */
+  /// Copies the key at once, because a key store is not safe to read while its owner changes it.
   public CredentialSource<CertifiedKey> store(KeyStore store, Problems problems) {
     CertifiedKey key = collect("keyStore", problems, () -> fromStore(store, new char[0]));
     return () -> new Content<>(List.of(), _ -> key);
@@ -122,9 +120,7 @@ public final class KeySources {
     }
   }
 
-  /**
-   * Lists each chain once, because the JDK's PKIX key manager invents new aliases on every call.
-   */
+  /// Lists each chain once, because the JDK's PKIX key manager invents new aliases on every call.
   private Map<List<X509Certificate>, String> aliasesByChain(X509KeyManager manager) {
     List<String> aliases = new ArrayList<>();
     if (keyAlias != null) {

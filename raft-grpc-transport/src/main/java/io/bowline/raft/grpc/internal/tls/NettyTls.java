@@ -19,10 +19,8 @@ import javax.net.ssl.SSLSessionContext;
 import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 
-/**
- * Adapts a {@link TlsContext} to gRPC. Uses Netty directly, because the {@code io.grpc} API cannot
- * require TLS 1.3 or select the JDK provider.
- */
+/// Adapts a [TlsContext] to gRPC. Uses Netty directly, because the `io.grpc` API cannot require TLS
+/// 1.3 or select the JDK provider.
 final class NettyTls {
   private static final List<String> CIPHERS =
       List.of("TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256");
@@ -33,7 +31,7 @@ final class NettyTls {
     return NettySslContextChannelCredentials.create(context(tls));
   }
 
-  /** Creates a server engine. If tokens are accepted, the client certificate is optional. */
+  /// Creates a server engine. If tokens are accepted, the client certificate is optional.
   static SSLEngine newServerEngine(TlsContext tls, boolean acceptsTokens) {
     SSLEngine engine = tls.sslContext().createSSLEngine();
     SSLParameters wanted =
@@ -71,10 +69,8 @@ final class NettyTls {
         false);
   }
 
-  /**
-   * Delegates to the latest credentials, so that a new connection uses the current files and never
-   * resumes a session from older ones.
-   */
+  /// Delegates to the latest credentials, so that a new connection uses the current files and never
+  /// resumes a session from older ones.
   private static final class ReloadingContextSpi extends SSLContextSpi {
     private final TlsContext tls;
 

@@ -8,15 +8,11 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Extracts DER data from PEM text. Ignores byte order marks, line endings, indentation, text
- * between blocks, and blocks of other types.
- */
+/// Extracts DER data from PEM text. Ignores byte order marks, line endings, indentation, text
+/// between blocks, and blocks of other types.
 final class PemParser {
-  /**
-   * A certificate must start its line or directly follow another block, so that a CA that is
-   * commented out is not trusted.
-   */
+  /// A certificate must start its line or directly follow another block, so that a CA that is
+  /// commented out is not trusted.
   private static final Pattern CERTIFICATE =
       Pattern.compile(
           "(?m)(?:^|\\G|KEY-----)[ \\t\"]*+-----BEGIN ((?:X509 )?CERTIFICATE|PKCS7)-----"
@@ -41,7 +37,7 @@ final class PemParser {
     return blocks;
   }
 
-  /** Returns the first private key. */
+  /// Returns the first private key.
   static byte[] privateKey(byte[] file) throws CredentialException {
     String text = text(file);
     Matcher block = KEY.matcher(text);
@@ -63,10 +59,8 @@ final class PemParser {
     return Base64.getMimeDecoder().decode(block.group(2));
   }
 
-  /**
-   * PEM is ASCII, so dropping all other bytes removes byte order marks and decodes UTF-16. Escaped
-   * line breaks come from values that were copied out of JSON.
-   */
+  /// PEM is ASCII, so dropping all other bytes removes byte order marks and decodes UTF-16. Escaped
+  /// line breaks come from values that were copied out of JSON.
   private static String text(byte[] file) {
     return new String(file, ISO_8859_1)
         .replaceAll("[^\\x01-\\x7f]", "")

@@ -14,10 +14,8 @@ import javax.crypto.spec.PBEKeySpec;
 import javax.crypto.spec.PBEParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
-/**
- * Decrypts PKCS #8 keys with the JDK's ciphers. This class reads the PBES2 parameters (RFC 8018)
- * itself, because the JDK's parser rejects Triple DES, the default of OpenSSL 3.0's {@code req}.
- */
+/// Decrypts PKCS #8 keys with the JDK's ciphers. This class reads the PBES2 parameters (RFC 8018)
+/// itself, because the JDK's parser rejects Triple DES, the default of OpenSSL 3.0's `req`.
 final class PrivateKeyDecryptor {
   private record CbcCipher(String algorithm, int keyBits) {}
 
@@ -38,7 +36,7 @@ final class PrivateKeyDecryptor {
           "608648016503040116", new CbcCipher("AES", 192),
           "60864801650304012a", new CbcCipher("AES", 256));
 
-  /** Bounds the time to load a key to seconds. OpenSSL uses 2,048 iterations by default. */
+  /// Bounds the time to load a key to seconds. OpenSSL uses 2,048 iterations by default.
   private static final int MAX_ITERATIONS = 10_000_000;
 
   private PrivateKeyDecryptor() {}
@@ -69,7 +67,7 @@ final class PrivateKeyDecryptor {
         "is encrypted with " + scheme + ": convert it with `openssl pkcs8 -topk8 -v2 aes256`");
   }
 
-  /** Returns the iteration count, which follows the salt in the parameters of both schemes. */
+  /// Returns the iteration count, which follows the salt in the parameters of both schemes.
   private static int iterations(DerValue parameters) throws CredentialException {
     BigInteger count = new BigInteger(1, parameters.child(1).content);
     if (count.compareTo(BigInteger.valueOf(MAX_ITERATIONS)) > 0) {

@@ -10,9 +10,9 @@ import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Parses private keys. The JDK reads only PKCS #8, so PKCS #1 and SEC 1 keys are wrapped in it. */
+/// Parses private keys. The JDK reads only PKCS #8, so PKCS #1 and SEC 1 keys are wrapped in it.
 final class PrivateKeyParser {
-  /** The JDK's names of the supported key algorithms. */
+  /// The JDK's names of the supported key algorithms.
   static final List<String> ALGORITHMS = List.of("EC", "RSA", "EdDSA");
 
   static final String UNSUPPORTED =
@@ -37,9 +37,7 @@ final class PrivateKeyParser {
     throw new CredentialException(UNSUPPORTED);
   }
 
-  /**
-   * Recognizes the format by the types of its first two fields, because DER files have no label.
-   */
+  /// Recognizes the format by the types of its first two fields, because DER files have no label.
   private static byte[] toPkcs8(byte[] der, char @Nullable [] password)
       throws GeneralSecurityException, IOException {
     DerValue key = DerValue.parse(der);

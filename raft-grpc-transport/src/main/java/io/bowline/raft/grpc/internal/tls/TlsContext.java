@@ -17,17 +17,15 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Holds the TLS credentials in use and reloads them when their sources change. A rejected reload is
- * logged and leaves the previous credentials in place.
- *
- * <p>Thread-safe. All reloads run on one shared daemon thread.
- */
+/// Holds the TLS credentials in use and reloads them when their sources change. A rejected reload
+/// is logged and leaves the previous credentials in place.
+///
+/// Thread-safe. All reloads run on one shared daemon thread.
 public final class TlsContext {
   private static final double DAY_SECONDS = 86_400;
   private static final Duration EXPIRY_WARNING_INTERVAL = Duration.ofHours(1);
 
-  /** Reloads have their own thread because reading a file can block. */
+  /// Reloads have their own thread because reading a file can block.
   private static final ScheduledThreadPoolExecutor READER = reader();
 
   private final CredentialSource<CertifiedKey> keySource;
@@ -40,16 +38,14 @@ public final class TlsContext {
   private List<Object> lastVersions;
   private Instant warnedAt = Instant.MIN;
 
-  /**
-   * Credentials that were parsed from the latest files but rejected, or null. Each reload checks
-   * them again, because a certificate that is not valid yet may become valid.
-   */
+  /// Credentials that were parsed from the latest files but rejected, or null. Each reload checks
+  /// them again, because a certificate that is not valid yet may become valid.
   private @Nullable TlsCredentials pending;
 
-  /** Why the latest files are not in use; null if they are. */
+  /// Why the latest files are not in use; null if they are.
   private volatile @Nullable String reloadProblem;
 
-  /** Loads the credentials. The cluster may be null if the key source supplies a certificate. */
+  /// Loads the credentials. The cluster may be null if the key source supplies a certificate.
   public TlsContext(
       CredentialSource<CertifiedKey> keySource,
       CredentialSource<TrustSources.Trust> trustSource,
@@ -73,15 +69,14 @@ public final class TlsContext {
     return names;
   }
 
-  /** Returns why peers with the same CAs would reject the certificate in use, or null. */
+  /// Returns why peers with the same CAs would reject the certificate in use, or null.
   @Nullable String ownProblem() {
     return current.problem();
   }
 
-  /**
-   * Returns the days until the certificate in use or one of its issuers expires, whichever is
-   * first. The result is negative after that time, and infinite for a client without a certificate.
-   */
+  /// Returns the days until the certificate in use or one of its issuers expires, whichever is
+  /// first. The result is negative after that time, and infinite for a client without a
+  /// certificate.
   public double daysLeft() {
     X509Certificate first = current.firstToExpire();
     return first == null
@@ -90,7 +85,7 @@ public final class TlsContext {
             / DAY_SECONDS;
   }
 
-  /** Returns the days for which the certificate that expires first was issued. */
+  /// Returns the days for which the certificate that expires first was issued.
   public double lifetimeDays() {
     X509Certificate first = current.firstToExpire();
     return first == null ? Double.POSITIVE_INFINITY : lifetime(first).toSeconds() / DAY_SECONDS;
@@ -101,7 +96,7 @@ public final class TlsContext {
         certificate.getNotBefore().toInstant(), certificate.getNotAfter().toInstant());
   }
 
-  /** Returns the problems of the credentials in use and of the latest reload, for operators. */
+  /// Returns the problems of the credentials in use and of the latest reload, for operators.
   public List<String> problems() {
     return Stream.concat(Stream.ofNullable(current.problem()), Stream.ofNullable(reloadProblem))
         .toList();
@@ -115,7 +110,7 @@ public final class TlsContext {
     return current.name();
   }
 
-  /** Describes the local certificate for error messages, because a TLS alert carries no detail. */
+  /// Describes the local certificate for error messages, because a TLS alert carries no detail.
   String describeOwn() {
     X509Certificate own = current.own();
     if (own == null) {
@@ -127,11 +122,9 @@ public final class TlsContext {
         + (validityProblem == null ? "" : "; " + validityProblem);
   }
 
-  /**
-   * Starts reloading the files every second. Returns an action that stops the reloads.
-   *
-   * @param results receives the problem of each rejected reload, and null when that has ended
-   */
+  /// Starts reloading the files every second. Returns an action that stops the reloads.
+  ///
+  /// @param results receives the problem of each rejected reload, and null when that has ended
   public Runnable watch(Consumer<@Nullable String> results) {
     // Several transports may share this context, so each remembers what it has reported.
     AtomicBoolean wasRejected = new AtomicBoolean();
@@ -147,7 +140,7 @@ public final class TlsContext {
     return () -> watching.cancel(false);
   }
 
-  /** Reads the sources and switches to them if they are acceptable. Call from one thread only. */
+  /// Reads the sources and switches to them if they are acceptable. Call from one thread only.
   public void reload() {
     List<Object> previous = lastVersions;
     // If a user's manager throws, the next successful read counts as a change and clears the error.
@@ -222,10 +215,8 @@ public final class TlsContext {
     }
   }
 
-  /**
-   * Logs a warning once a certificate is in the last tenth of its lifetime. A scheduled renewal
-   * should have replaced it by then.
-   */
+  /// Logs a warning once a certificate is in the last tenth of its lifetime. A scheduled renewal
+  /// should have replaced it by then.
   private void warnOfExpiry() {
     X509Certificate first = current.firstToExpire();
     Instant now = Instant.now();

@@ -15,13 +15,10 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An immutable, consistent set of credentials, parsed from one read of a {@link TlsContext}'s
- * sources.
- *
- * @param chain the certificates sent in a handshake, leaf first; empty for a client without any
- * @param path the leaf and its issuers, including the trusted CA if the chain leads to one
- */
+/// An immutable, consistent set of credentials, parsed from one read of a [TlsContext]'s sources.
+///
+/// @param chain the certificates sent in a handshake, leaf first; empty for a client without any
+/// @param path the leaf and its issuers, including the trusted CA if the chain leads to one
 record TlsCredentials(
     SSLContext context,
     ClusterTrustManager trust,
@@ -29,11 +26,9 @@ record TlsCredentials(
     List<X509Certificate> chain,
     List<X509Certificate> path) {
 
-  /**
-   * Parses the key and the CAs. Throws a ConfigException that lists every problem.
-   *
-   * @param cluster the expected cluster; may be null if there is a key
-   */
+  /// Parses the key and the CAs. Throws a ConfigException that lists every problem.
+  ///
+  /// @param cluster the expected cluster; may be null if there is a key
   static TlsCredentials load(
       CredentialSource.Content<CertifiedKey> keyContent,
       CredentialSource.Content<TrustSources.Trust> trustContent,
@@ -69,26 +64,24 @@ record TlsCredentials(
     }
   }
 
-  /** Returns the local identity, or null without a certificate. */
+  /// Returns the local identity, or null without a certificate.
   Certificates.@Nullable Name name() {
     X509Certificate own = own();
     return own == null ? null : names.name(own);
   }
 
-  /** Returns the leaf certificate, or null for a client without one. */
+  /// Returns the leaf certificate, or null for a client without one.
   @Nullable X509Certificate own() {
     return chain.isEmpty() ? null : chain.getFirst();
   }
 
-  /**
-   * Returns whichever of the local certificate and its issuers expires first, or null without a
-   * certificate.
-   */
+  /// Returns whichever of the local certificate and its issuers expires first, or null without a
+  /// certificate.
   @Nullable X509Certificate firstToExpire() {
     return path.stream().min(Comparator.comparing(X509Certificate::getNotAfter)).orElse(null);
   }
 
-  /** Returns why peers would reject these credentials now, with the remedy, or null. */
+  /// Returns why peers would reject these credentials now, with the remedy, or null.
   @Nullable String problem() {
     String problem = chain.isEmpty() ? null : trust.ownChainProblem(chain);
     return problem == null

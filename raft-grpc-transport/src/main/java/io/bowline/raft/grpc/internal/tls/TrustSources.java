@@ -15,14 +15,12 @@ import java.util.function.Supplier;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** Loads the CAs to trust from a certificate file, a trust store or a user's trust manager. */
+/// Loads the CAs to trust from a certificate file, a trust store or a user's trust manager.
 public final class TrustSources {
-  /**
-   * The basis for validating chains.
-   *
-   * @param authorities the trusted CAs; empty only if the manager does not list them
-   * @param manager the user's replacement for the JDK's validation of remote chains, or null
-   */
+  /// The basis for validating chains.
+  ///
+  /// @param authorities the trusted CAs; empty only if the manager does not list them
+  /// @param manager the user's replacement for the JDK's validation of remote chains, or null
   public record Trust(List<X509Certificate> authorities, @Nullable X509TrustManager manager) {}
 
   private TrustSources() {}
@@ -46,7 +44,7 @@ public final class TrustSources {
     };
   }
 
-  /** Copies the CAs at once, because a key store is not safe to read while its owner changes it. */
+  /// Copies the CAs at once, because a key store is not safe to read while its owner changes it.
   public static CredentialSource<Trust> store(KeyStore store, Problems problems) {
     Trust trust = collect("trustStore", problems, () -> fromStore(store));
     return () -> new Content<>(List.of(), _ -> trust);

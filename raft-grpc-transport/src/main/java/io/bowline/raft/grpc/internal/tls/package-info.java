@@ -1,4 +1,4 @@
-/** Owns certificates, keys and access control. Not part of the public API. */
+/// Owns certificates, keys and access control. Not part of the public API.
 @NullMarked
 package io.bowline.raft.grpc.internal.tls;
 

@@ -17,10 +17,8 @@ import io.bowline.raft.protocol.Message;
 import java.io.IOException;
 import java.util.Arrays;
 
-/**
- * Encodes and decodes AppendEntries without generated protobuf code. A header of varints is
- * followed by the log entries in their stored encoding.
- */
+/// Encodes and decodes AppendEntries without generated protobuf code. A header of varints is
+/// followed by the log entries in their stored encoding.
 final class AppendEntriesCodec implements PacketBody {
   private static final int MAX_RETAINED_FACTOR = 8;
   private static final int FRAMES_TAG =
@@ -67,7 +65,7 @@ final class AppendEntriesCodec implements PacketBody {
     append.entries().writeTo((bytes, offset, length) -> out.write(bytes, offset, length));
   }
 
-  /** Decodes a body. The entries may refer to the received array. */
+  /// Decodes a body. The entries may refer to the received array.
   static Message decode(PacketEnvelope packet, NodeId from) throws IOException {
     CodedInputStream in = packet.bodyReader();
     int replication = 0;
@@ -111,10 +109,8 @@ final class AppendEntriesCodec implements PacketBody {
     }
   }
 
-  /**
-   * Checks the ranges of the entries' indexes, terms and times. {@link EntryBatch} has already
-   * checked checksums and order.
-   */
+  /// Checks the ranges of the entries' indexes, terms and times. [EntryBatch] has already checked
+  /// checksums and order.
   private static void checkBounds(long term, EntryId prev, EntryBatch entries) throws IOException {
     NetworkInputChecks.atMost("prev_term", prev.term(), term);
     if (entries.isEmpty()) {

@@ -20,10 +20,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
-/**
- * Loads the codec classes for messages that a follower first sees during failover: votes, client
- * requests and refusals. Loading them takes longer than an election and would extend the outage.
- */
+/// Loads the codec classes for messages that a follower first sees during failover: votes, client
+/// requests and refusals. Loading them takes longer than an election and would extend the outage.
 public final class CodecWarmup {
   private static final AtomicBoolean DONE = new AtomicBoolean();
   private static final NodeId NODE = NodeId.of("rehearsal");
@@ -33,7 +31,7 @@ public final class CodecWarmup {
 
   private CodecWarmup() {}
 
-  /** Encodes and decodes sample messages in memory, once per JVM. */
+  /// Encodes and decodes sample messages in memory, once per JVM.
   public static void runOnce() throws IOException {
     if (!DONE.compareAndSet(false, true)) {
       return;

@@ -24,10 +24,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Encodes and decodes the Raft messages that carry neither entries nor snapshot data. Their fields
- * are all varints, except for the term ranges in a rejection, so one loop serves every type.
- */
+/// Encodes and decodes the Raft messages that carry neither entries nor snapshot data. Their fields
+/// are all varints, except for the term ranges in a rejection, so one loop serves every type.
 final class ControlMessageCodec {
   private ControlMessageCodec() {}
 
@@ -203,7 +201,7 @@ final class ControlMessageCodec {
     return List.copyOf(runs);
   }
 
-  /** The varint fields of one message, by field number. As in proto3, zeros are not sent. */
+  /// The varint fields of one message, by field number. As in proto3, zeros are not sent.
   private static final class Body implements PacketBody {
     private static final int MAX_FIELD = HeartbeatReply.DECLINES_LEADERSHIP_FIELD_NUMBER;
 

@@ -3,7 +3,7 @@ package io.bowline.raft.grpc.internal.wire;
 import com.google.protobuf.CodedInputStream;
 import java.io.IOException;
 
-/** The bytes of one received request or reply batch, as a range of an array. */
+/// The bytes of one received request or reply batch, as a range of an array.
 public final class EncodedBatch {
   final byte[] array;
   private final int offset;
@@ -23,7 +23,7 @@ public final class EncodedBatch {
     return length;
   }
 
-  /** Returns a reader whose count of bytes read is an offset into the array. */
+  /// Returns a reader whose count of bytes read is an offset into the array.
   CodedInputStream reader() throws IOException {
     CodedInputStream in = CodedInputStream.newInstance(array, 0, offset + length);
     in.skipRawBytes(offset);

@@ -19,7 +19,7 @@ import io.bowline.raft.transport.ReplicaState;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Converts group handshake messages to and from protobuf. */
+/// Converts group handshake messages to and from protobuf.
 final class HandshakeCodec {
   private HandshakeCodec() {}
 
@@ -180,9 +180,7 @@ final class HandshakeCodec {
         NetworkInputChecks.sanitize(in.getAddress()));
   }
 
-  /**
-   * Decodes a boot ID. Its nonce needs no range check, because it is only compared for equality.
-   */
+  /// Decodes a boot ID. Its nonce needs no range check, because it is only compared for equality.
   private static BootId read(io.bowline.raft.grpc.proto.BootId in) throws IOException {
     return new BootId(NetworkInputChecks.positive("boot counter", in.getCounter()), in.getNonce());
   }

@@ -4,27 +4,21 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.transport.LocalNode;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Validates the hello, the first message on a connection between nodes: its protocol version,
- * cluster and node ID (docs/design/wire-protocol.md). Each group then has its own handshake, which
- * checks membership, compares initial member lists and detects data directories restored from a
- * copy.
- */
+/// Validates the hello, the first message on a connection between nodes: its protocol version,
+/// cluster and node ID (docs/design/wire-protocol.md). Each group then has its own handshake, which
+/// checks membership, compares initial member lists and detects data directories restored from a
+/// copy.
 public final class HelloValidator {
-  /**
-   * The wire protocol version. Increase it only for incompatible changes, because nodes with
-   * different versions refuse to connect.
-   */
+  /// The wire protocol version. Increase it only for incompatible changes, because nodes with
+  /// different versions refuse to connect.
   public static final int PROTOCOL = 2;
 
   private HelloValidator() {}
 
-  /**
-   * Returns why the remote node's first message (its hello) must be rejected, or {@code null} if it
-   * is valid.
-   *
-   * @param expected the node that this side dialed; {@code null} for an inbound connection
-   */
+  /// Returns why the remote node's first message (its hello) must be rejected, or `null` if it is
+  /// valid.
+  ///
+  /// @param expected the node that this side dialed; `null` for an inbound connection
   public static @Nullable String refusal(
       LocalNode own, ConnectionKind kind, @Nullable NodeId expected, Packet.NodeHello hello) {
     LocalNode node = hello.node();

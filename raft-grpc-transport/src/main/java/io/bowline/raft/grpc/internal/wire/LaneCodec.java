@@ -13,14 +13,12 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Encodes and decodes the messages of a shared client stream, which consist of {@code LaneFrame}s.
- */
+/// Encodes and decodes the messages of a shared client stream, which consist of `LaneFrame`s.
 public final class LaneCodec {
-  /** Upper bound on the size of a frame, excluding its body. */
+  /// Upper bound on the size of a frame, excluding its body.
   public static final int HEADER_BYTES = 32;
 
-  /** Maximum size of a message with several frames. It bounds the work that one message causes. */
+  /// Maximum size of a message with several frames. It bounds the work that one message causes.
   public static final int MAX_JOINED_BYTES = 64 << 10;
 
   private static final int MAX_CONTROL_BYTES = 16 << 10;
@@ -30,14 +28,14 @@ public final class LaneCodec {
   private static final int LANE_TAG =
       PeerBatchCodec.tag(LaneFrame.LANE_FIELD_NUMBER, WireFormat.WIRETYPE_VARINT);
 
-  /** A frame to send. {@code onFlushed} runs after gRPC has written it to the socket. */
+  /// A frame to send. `onFlushed` runs after gRPC has written it to the socket.
   public record Outgoing(long lane, int tag, OutgoingMessage body, Runnable onFlushed) {
     private int length() {
       return 1 + CodedOutputStream.computeUInt64SizeNoTag(lane) + fieldLength(body.available());
     }
   }
 
-  /** A received frame. It is a control frame if {@code batch} is null. */
+  /// A received frame. It is a control frame if `batch` is null.
   public record Received(long lane, @Nullable EncodedBatch batch, LaneControl control) {}
 
   private LaneCodec() {}
@@ -58,7 +56,7 @@ public final class LaneCodec {
     return new Outgoing(lane, CONTROL_TAG, new OutgoingProtobuf(control.build()), onFlushed);
   }
 
-  /** Wraps the frames in one message, which is encoded when gRPC writes it. */
+  /// Wraps the frames in one message, which is encoded when gRPC writes it.
   public static OutgoingMessage encode(List<Outgoing> frames) {
     int total = 0;
     for (Outgoing frame : frames) {
@@ -79,7 +77,7 @@ public final class LaneCodec {
     };
   }
 
-  /** Decodes a message, but not the batches in it. Throws IOException if it is malformed. */
+  /// Decodes a message, but not the batches in it. Throws IOException if it is malformed.
   public static List<Received> decode(byte[] bytes) throws IOException {
     int maxFrames = bytes.length > MAX_JOINED_BYTES ? 1 : MAX_JOINED_BYTES / HEADER_BYTES;
     List<Received> frames = new ArrayList<>();

@@ -9,19 +9,15 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An outgoing message of known length that encodes itself directly into gRPC's socket buffer, so
- * that large arrays are copied only once.
- */
+/// An outgoing message of known length that encodes itself directly into gRPC's socket buffer, so
+/// that large arrays are copied only once.
 public abstract class OutgoingMessage extends InputStream implements KnownLength, Drainable {
   private static final int BUFFER_BYTES = 4096;
   private static final int SMALL_BYTES = 128 << 10;
 
-  /**
-   * Per-thread buffer for encoding small messages, the common case. It grows on demand, up to
-   * {@link #SMALL_BYTES}. Virtual threads have none, because any caller of a client may send its
-   * requests, and each of thousands would keep a buffer.
-   */
+  /// Per-thread buffer for encoding small messages, the common case. It grows on demand, up to
+  /// [#SMALL_BYTES]. Virtual threads have none, because any caller of a client may send its
+  /// requests, and each of thousands would keep a buffer.
   private static final ThreadLocal<byte[]> SCRATCH = ThreadLocal.withInitial(() -> new byte[0]);
 
   private int remaining;
@@ -31,7 +27,7 @@ public abstract class OutgoingMessage extends InputStream implements KnownLength
     this.remaining = byteLength;
   }
 
-  /** Writes exactly the number of bytes that was passed to the constructor. */
+  /// Writes exactly the number of bytes that was passed to the constructor.
   abstract void encode(CodedOutputStream out) throws IOException;
 
   @Override
@@ -62,7 +58,7 @@ public abstract class OutgoingMessage extends InputStream implements KnownLength
     return remaining;
   }
 
-  /** Fallback for consumers that do not use {@link #drainTo}, such as the in-process transport. */
+  /// Fallback for consumers that do not use [#drainTo], such as the in-process transport.
   @Override
   public final int read() throws IOException {
     int read = stream().read();
@@ -77,7 +73,7 @@ public abstract class OutgoingMessage extends InputStream implements KnownLength
     return read;
   }
 
-  /** Encodes the message into a new array. Nothing may have been read from it yet. */
+  /// Encodes the message into a new array. Nothing may have been read from it yet.
   public final byte[] toByteArray() throws IOException {
     byte[] array = new byte[remaining];
     CodedOutputStream out = CodedOutputStream.newInstance(array);

@@ -4,7 +4,7 @@ import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
 import java.io.IOException;
 
-/** An outgoing message backed by a generated protobuf class. */
+/// An outgoing message backed by a generated protobuf class.
 public final class OutgoingProtobuf extends OutgoingMessage {
   private final MessageLite message;
 

@@ -5,9 +5,9 @@ import com.google.protobuf.MessageLite;
 import io.bowline.raft.model.Payload;
 import java.io.IOException;
 
-/** The body of an outgoing {@code PeerPacket}. */
+/// The body of an outgoing `PeerPacket`.
 interface PacketBody {
-  /** The body's field number in the packet, which identifies its type. */
+  /// The body's field number in the packet, which identifies its type.
   int field();
 
   int byteLength();
@@ -18,7 +18,7 @@ interface PacketBody {
     return new Encoded(field, Payload.of(message.toByteArray()), Payload.EMPTY);
   }
 
-  /** A body that is already encoded. It has two parts, so that bulk data need not be copied. */
+  /// A body that is already encoded. It has two parts, so that bulk data need not be copied.
   record Encoded(int field, Payload head, Payload tail) implements PacketBody {
     @Override
     public int byteLength() {

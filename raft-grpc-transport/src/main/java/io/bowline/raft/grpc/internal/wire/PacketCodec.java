@@ -17,7 +17,7 @@ import io.bowline.raft.transport.LocalNode;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Encodes and decodes the body of a {@link Packet}, with the codec for its type. */
+/// Encodes and decodes the body of a [Packet], with the codec for its type.
 final class PacketCodec {
   private PacketCodec() {}
 
@@ -62,12 +62,10 @@ final class PacketCodec {
         .build();
   }
 
-  /**
-   * Decodes a packet of {@code length} bytes. The size limit for its type is checked before parsing
-   * allocates memory.
-   *
-   * @return the packet, or null if its type is unknown to this version
-   */
+  /// Decodes a packet of `length` bytes. The size limit for its type is checked before parsing
+  /// allocates memory.
+  ///
+  /// @return the packet, or null if its type is unknown to this version
   static @Nullable Packet decode(PacketEnvelope in, int length, @Nullable NodeId from)
       throws IOException {
     try {

@@ -10,18 +10,16 @@ import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
 import io.bowline.raft.grpc.proto.PeerPacket;
 import java.io.IOException;
 
-/**
- * The outer fields of a received {@code PeerPacket}, and the position of its body.
- *
- * <p>The generated class is not used for packets, because it handles all body types in single
- * methods, which the JIT compiles again whenever another type arrives.
- */
+/// The outer fields of a received `PeerPacket`, and the position of its body.
+///
+/// The generated class is not used for packets, because it handles all body types in single
+/// methods, which the JIT compiles again whenever another type arrives.
 final class PacketEnvelope {
   private static final int GROUP_TAG =
       tag(PeerPacket.GROUP_FIELD_NUMBER, WireFormat.WIRETYPE_VARINT);
   private static final int TERM_TAG = tag(PeerPacket.TERM_FIELD_NUMBER, WireFormat.WIRETYPE_VARINT);
 
-  /** The whole received message. */
+  /// The whole received message.
   final byte[] bytes;
 
   int group;
@@ -30,7 +28,7 @@ final class PacketEnvelope {
   int bodyStart;
   int bodyLength;
 
-  /** Reads up to the current limit of {@code in}, which is a reader of {@code bytes}. */
+  /// Reads up to the current limit of `in`, which is a reader of `bytes`.
   PacketEnvelope(CodedInputStream in, byte[] bytes) throws IOException {
     this.bytes = bytes;
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
@@ -59,7 +57,7 @@ final class PacketEnvelope {
     return parser.parseFrom(bytes, bodyStart, bodyLength);
   }
 
-  /** Returns the size of a packet whose body has this field number and size. */
+  /// Returns the size of a packet whose body has this field number and size.
   static int byteLength(int group, long term, int field, int bodyLength) {
     return (group == 0
             ? 0
@@ -70,7 +68,7 @@ final class PacketEnvelope {
         + bodyLength;
   }
 
-  /** Writes everything before the body. The order of the fields is part of the wire format. */
+  /// Writes everything before the body. The order of the fields is part of the wire format.
   static void write(CodedOutputStream out, int group, long term, int field, int bodyLength)
       throws IOException {
     if (group != 0) {

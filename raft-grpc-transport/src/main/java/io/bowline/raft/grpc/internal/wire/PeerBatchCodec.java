@@ -17,12 +17,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Encodes and decodes {@code PeerBatch} messages. Log entries need no intermediate copy: they are
- * written straight into gRPC's buffer, and decoded as slices of the received array.
- */
+/// Encodes and decodes `PeerBatch` messages. Log entries need no intermediate copy: they are
+/// written straight into gRPC's buffer, and decoded as slices of the received array.
 public final class PeerBatchCodec {
-  /** Upper bound on the size of a packet, excluding its entries or payload. */
+  /// Upper bound on the size of a packet, excluding its entries or payload.
   private static final int HEADER_BYTES = 128;
 
   private static final int HELLO_BYTES = 1024;
@@ -38,9 +36,7 @@ public final class PeerBatchCodec {
     return (field << 3) | wireType;
   }
 
-  /**
-   * Estimates the size of a packet for queue accounting. The result is at least the encoded size.
-   */
+  /// Estimates the size of a packet for queue accounting. The result is at least the encoded size.
   public static long byteLength(Packet packet) {
     if (packet instanceof Packet.Raft raft) {
       if (raft.message() instanceof Message.AppendEntries append) {
@@ -77,7 +73,7 @@ public final class PeerBatchCodec {
     return 3L * self.address().length() + (record == null ? 0 : maxEncodedBytes(record));
   }
 
-  /** Bounds the variable part of a membership without encoding it. A char takes at most 3 bytes. */
+  /// Bounds the variable part of a membership without encoding it. A char takes at most 3 bytes.
   private static long maxEncodedBytes(Membership membership) {
     long bytes = (long) REMOVAL_BYTES * membership.removed().size();
     for (Member member : membership.members()) {
@@ -87,7 +83,7 @@ public final class PeerBatchCodec {
     return bytes;
   }
 
-  /** Wraps the packets in one message, which is encoded when gRPC writes it. */
+  /// Wraps the packets in one message, which is encoded when gRPC writes it.
   public static OutgoingMessage encode(List<Packet> packets) {
     List<PacketWriter> writers = new ArrayList<>(packets.size());
     long total = 0;
@@ -101,13 +97,11 @@ public final class PeerBatchCodec {
     return new Batch(Math.toIntExact(total), writers);
   }
 
-  /**
-   * Decodes a batch. The packets take ownership of the array.
-   *
-   * @param from the remote node, or {@code null} if it has not identified itself yet
-   * @throws IOException if the batch is malformed, or has a Raft message before the sender has
-   *     identified itself
-   */
+  /// Decodes a batch. The packets take ownership of the array.
+  ///
+  /// @param from the remote node, or `null` if it has not identified itself yet
+  /// @throws IOException if the batch is malformed, or has a Raft message before the sender has
+  ///   identified itself
   public static List<Packet> decode(byte[] bytes, @Nullable NodeId from) throws IOException {
     List<Packet> packets = new ArrayList<>(1);
     int count = 0;
@@ -129,10 +123,8 @@ public final class PeerBatchCodec {
     return packets;
   }
 
-  /**
-   * Returns the ID of the sending node, or throws if it is not known yet. Raft messages do not
-   * carry the ID; it comes from the first packet of the stream.
-   */
+  /// Returns the ID of the sending node, or throws if it is not known yet. Raft messages do not
+  /// carry the ID; it comes from the first packet of the stream.
   static NodeId requireSender(@Nullable NodeId from) throws IOException {
     if (from == null) {
       throw new IOException("a Raft message came before the hello that identifies its sender");
@@ -140,7 +132,7 @@ public final class PeerBatchCodec {
     return from;
   }
 
-  /** Returns the encoded size of a bytes field. */
+  /// Returns the encoded size of a bytes field.
   static int length(int field, Payload payload) {
     return CodedOutputStream.computeTagSize(field)
         + CodedOutputStream.computeUInt32SizeNoTag(payload.length())
@@ -151,10 +143,8 @@ public final class PeerBatchCodec {
     payload.writeTo((bytes, offset, length) -> out.writeByteArray(field, bytes, offset, length));
   }
 
-  /**
-   * Reads a small embedded message for generated code to parse. The limit is needed because that
-   * code keeps unknown fields, which take about fifty times their encoded size.
-   */
+  /// Reads a small embedded message for generated code to parse. The limit is needed because that
+  /// code keeps unknown fields, which take about fifty times their encoded size.
   static byte[] embedded(CodedInputStream in, String name, int maxBytes) throws IOException {
     int length = in.readRawVarint32();
     NetworkInputChecks.atMost(name, length, maxBytes);
@@ -165,7 +155,7 @@ public final class PeerBatchCodec {
     return embedded(in, name, NetworkInputChecks.MAX_CONTROL_MESSAGE_BYTES);
   }
 
-  /** Reads a bytes field as a slice of the input array, without copying. */
+  /// Reads a bytes field as a slice of the input array, without copying.
   static Payload payload(CodedInputStream in, byte[] bytes) throws IOException {
     int length = in.readRawVarint32();
     int start = in.getTotalBytesRead();
@@ -173,7 +163,7 @@ public final class PeerBatchCodec {
     return Payload.of(bytes, start, length);
   }
 
-  /** A packet that is ready to be written and knows its encoded length. */
+  /// A packet that is ready to be written and knows its encoded length.
   private static final class PacketWriter {
     private final int group;
     private final long term;

@@ -6,11 +6,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 
-/**
- * Method descriptors for the streams in {@code raft.proto} and {@code admin.proto}. They send an
- * {@link OutgoingMessage} and receive a raw byte array, so that decoders can slice the array and
- * malformed messages fail in Bowline's callbacks instead of inside gRPC.
- */
+/// Method descriptors for the streams in `raft.proto` and `admin.proto`. They send an
+/// [OutgoingMessage] and receive a raw byte array, so that decoders can slice the array and
+/// malformed messages fail in Bowline's callbacks instead of inside gRPC.
 public final class RpcMethods {
   public static final String PEER = "bowline.raft.v1.Peer";
   public static final String CLIENT = "bowline.raft.v1.Client";
@@ -50,12 +48,12 @@ public final class RpcMethods {
 
   private RpcMethods() {}
 
-  /** Returns the client-side descriptor. */
+  /// Returns the client-side descriptor.
   public static MethodDescriptor<OutgoingMessage, byte[]> clientMethod(String service, String rpc) {
     return describe(service, rpc, OUT, IN);
   }
 
-  /** Returns the server-side descriptor. */
+  /// Returns the server-side descriptor.
   public static MethodDescriptor<byte[], OutgoingMessage> serverMethod(String service, String rpc) {
     return describe(service, rpc, IN, OUT);
   }

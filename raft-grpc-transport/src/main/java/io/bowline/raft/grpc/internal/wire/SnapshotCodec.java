@@ -16,16 +16,12 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A manual protobuf codec for snapshot chunks and their replies, which avoids copying the chunk
- * data.
- */
+/// A manual protobuf codec for snapshot chunks and their replies, which avoids copying the chunk
+/// data.
 final class SnapshotCodec {
-  /**
-   * These constants are the protobuf field numbers of {@code SnapshotChunk}. {@code SnapshotReply}
-   * shares the first four, and adds the window. {@code StateLostReply} shares the first, and its
-   * {@code at_least} field has the same number as a chunk's offset.
-   */
+  /// These constants are the protobuf field numbers of `SnapshotChunk`. `SnapshotReply` shares the
+  /// first four, and adds the window. `StateLostReply` shares the first, and its `at_least` field
+  /// has the same number as a chunk's offset.
   private static final int REPLICATION = 1;
 
   private static final int ID_HIGH = 2;
@@ -39,7 +35,7 @@ final class SnapshotCodec {
 
   private SnapshotCodec() {}
 
-  /** Encodes a snapshot chunk or reply. Returns null for any other message. */
+  /// Encodes a snapshot chunk or reply. Returns null for any other message.
   static @Nullable PacketBody encode(Message message) {
     try {
       if (message instanceof Message.SnapshotChunk chunk) {
@@ -98,7 +94,7 @@ final class SnapshotCodec {
     out.writeUInt64(OFFSET, offset);
   }
 
-  /** Decodes a body. Chunk data refers to the received array without copying. */
+  /// Decodes a body. Chunk data refers to the received array without copying.
   static Message decode(PacketEnvelope packet, NodeId from) throws IOException {
     CodedInputStream in = packet.bodyReader();
     long term = packet.term;

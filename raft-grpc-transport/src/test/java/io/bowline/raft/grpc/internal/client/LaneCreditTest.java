@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Counts the bytes that a client may send in each round trip. */
+/// Counts the bytes that a client may send in each round trip.
 class LaneCreditTest {
   private static final long MILLI = 1_000_000;
   private static final int MIB = 1 << 20;
@@ -17,7 +17,7 @@ class LaneCreditTest {
   private long now;
   private long shareBytes = Long.MAX_VALUE;
 
-  /** Sends a whole window, lets the node deliver it at the given pace, and returns its size. */
+  /// Sends a whole window, lets the node deliver it at the given pace, and returns its size.
   private long roundTrip(long roundTripMillis, long millisPerBatch) {
     int batches = 0;
     while (window.tryAcquire(BATCH_BYTES)) {
@@ -44,7 +44,7 @@ class LaneCreditTest {
     assertThat(afterRoundTrips(7, 80, 0)).isBetween(15L * MIB, 16L * MIB);
   }
 
-  /** Batches arrive evenly, as on a link that the window does not fill, or on a busy node. */
+  /// Batches arrive evenly, as on a link that the window does not fill, or on a busy node.
   @ParameterizedTest
   @CsvSource({"80, 80", "400, 400", "400, 700", "1000, 1000"})
   void windowOpensInAFewRoundTripsAtAnyDistance(long helloMillis, long roundTripMillis) {

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests the per-address limits with a manual clock. */
+/// Tests the per-address limits with a manual clock.
 class AddressRateLimiterTest {
   private final AtomicLong now = new AtomicLong();
   private final AddressRateLimiter limiter =
@@ -20,10 +20,8 @@ class AddressRateLimiterTest {
     now.addAndGet(TimeUnit.SECONDS.toNanos(seconds) + 1_000);
   }
 
-  /**
-   * Simulates connections that never complete their handshake, until the limiter refuses one.
-   * Returns how many were admitted.
-   */
+  /// Simulates connections that never complete their handshake, until the limiter refuses one.
+  /// Returns how many were admitted.
   private int admitUntilRefused(String address) {
     for (int count = 0; ; count++) {
       try {

@@ -12,14 +12,14 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Explores interleavings of two event loops whose connections share a full byte budget. */
+/// Explores interleavings of two event loops whose connections share a full byte budget.
 @Tag("long")
 class ByteBudgetLincheckTest {
   private static final int INTERLEAVINGS = 500;
   private static final TransportBudget BUDGET = TransportBudget.defaults();
   private static final long OVER_SHARE = BUDGET.bytes() / 2 + 1;
 
-  /** Never runs the periodic sweep, which would hide a lost wake-up. */
+  /// Never runs the periodic sweep, which would hide a lost wake-up.
   private static final class StoppedTimer implements Scheduler {
     @Override
     public long nanoTime() {
@@ -81,7 +81,7 @@ class ByteBudgetLincheckTest {
     return pool;
   }
 
-  /** Lincheck reads private fields by reflection. */
+  /// Lincheck reads private fields by reflection.
   @BeforeAll
   static void openPackages() {
     Module own = ByteBudgetLincheckTest.class.getModule();

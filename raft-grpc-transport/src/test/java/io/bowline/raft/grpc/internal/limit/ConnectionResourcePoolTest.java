@@ -17,10 +17,8 @@ import java.util.Objects;
 import java.util.Queue;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests which connections are read while a pool is over its byte budget. Everything runs on the
- * test thread.
- */
+/// Tests which connections are read while a pool is over its byte budget. Everything runs on the
+/// test thread.
 class ConnectionResourcePoolTest {
   private static final long MIB = 1 << 20;
   private static final TransportBudget BUDGET = TransportBudget.defaults();
@@ -34,7 +32,7 @@ class ConnectionResourcePoolTest {
           timer);
   private final Queue<Runnable> tasks = new ArrayDeque<>();
 
-  /** A fake incoming connection with one stream, through which a test feeds bytes into the pool. */
+  /// A fake incoming connection with one stream, through which a test feeds bytes into the pool.
   private final class Sender implements AcceptedConnection.SocketControl {
     private final AcceptedStream stream;
     private boolean isRead = true;
@@ -49,14 +47,14 @@ class ConnectionResourcePoolTest {
       assertThat(stream.onHello()).isTrue();
     }
 
-    /** Sends frames until reads are paused or the total reaches {@code bytes}. */
+    /// Sends frames until reads are paused or the total reaches `bytes`.
     void sendUpTo(long bytes) {
       for (; isRead && sent < bytes; sent += 16_384) {
         stream.addReceived(16_384);
       }
     }
 
-    /** Completes a message of the given size, which releases its bytes. */
+    /// Completes a message of the given size, which releases its bytes.
     void endMessage(long bytes) {
       stream.addReceived(-bytes);
       while (!tasks.isEmpty()) {

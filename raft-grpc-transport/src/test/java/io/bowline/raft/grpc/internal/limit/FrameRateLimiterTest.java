@@ -5,13 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests the frame limiter with a stopped clock, so that its bucket never refills. */
+/// Tests the frame limiter with a stopped clock, so that its bucket never refills.
 class FrameRateLimiterTest {
   private final FrameRateLimiter limiter = new FrameRateLimiter(() -> 0);
 
-  /**
-   * Netty can split a large message into 64 KiB plus one byte, and send that byte as its own frame.
-   */
+  /// Netty can split a large message into 64 KiB plus one byte, and send that byte as its own
+  /// frame.
   @Test
   void oneByteFrameAfterFullFrameIsAllowed() {
     assertThat(IntStream.range(0, 100_000))

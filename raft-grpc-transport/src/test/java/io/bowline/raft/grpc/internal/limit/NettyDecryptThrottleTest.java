@@ -14,10 +14,8 @@ class NettyDecryptThrottleTest {
   private boolean overThreshold;
   private long now;
 
-  /**
-   * A channel with the throttle under test. Each inbound message is a number that gives its
-   * simulated processing time in nanoseconds.
-   */
+  /// A channel with the throttle under test. Each inbound message is a number that gives its
+  /// simulated processing time in nanoseconds.
   private final EmbeddedChannel channel =
       new EmbeddedChannel(
           new NettyDecryptThrottle(() -> overThreshold, pauses::add, () -> now),

@@ -14,7 +14,7 @@ class NettyProgressPingerTest {
 
   private final EmbeddedChannel channel = new EmbeddedChannel(new NettyProgressPinger());
 
-  /** Writes the header and the payload separately. Zeros in the payload look like DATA headers. */
+  /// Writes the header and the payload separately. Zeros in the payload look like DATA headers.
   private void writeFrame(int type) {
     channel.writeOutbound(
         Unpooled.buffer().writeMedium(PAYLOAD_BYTES).writeByte(type).writeZero(5),

@@ -21,10 +21,8 @@ class StallDetectorTest {
     IntStream.range(1, length).forEach(i -> pool.put(i, new Sample(State.PAUSED, 0)));
   }
 
-  /**
-   * Runs the periodic stall check the given number of times, and returns the connections that it
-   * chose to close.
-   */
+  /// Runs the periodic stall check the given number of times, and returns the connections that it
+  /// chose to close.
   private List<Integer> sweep(int times) {
     List<Integer> closed = new ArrayList<>();
     for (int i = 0; i < times; i++) {

@@ -7,9 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests batching, closing and failure handling. A failed buffer must never keep accepting items.
- */
+/// Tests batching, closing and failure handling. A failed buffer must never keep accepting items.
 class StreamSendBufferTest {
   private static final class RecordingSink implements StreamSendBuffer.Sink<String> {
     final List<String> sent = new ArrayList<>();

@@ -42,7 +42,7 @@ class HandshakeBatchingTest {
     }
   }
 
-  /** A stream that is always ready, so that a busy socket cannot be the cause of batching. */
+  /// A stream that is always ready, so that a busy socket cannot be the cause of batching.
   private static final class RecordingStream extends PeerStream {
     final List<OutgoingMessage> sent = new ArrayList<>();
 

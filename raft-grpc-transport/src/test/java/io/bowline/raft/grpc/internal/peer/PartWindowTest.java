@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests {@link PartWindow} on a simulated link with an unbounded queue. */
+/// Tests [PartWindow] on a simulated link with an unbounded queue.
 class PartWindowTest {
   private static final long MILLI = 1_000_000;
   private static final long RUN_MILLIS = 120_000;
@@ -20,7 +20,7 @@ class PartWindowTest {
     long acknowledged;
   }
 
-  /** The round trip changes after ten seconds. */
+  /// The round trip changes after ten seconds.
   @ParameterizedTest
   @CsvSource({
     "1, 500, 1, 1",
@@ -51,7 +51,7 @@ class PartWindowTest {
     assertThat(parts * EntrySplitter.PART_BYTES).isGreaterThan(bytesPerMilli * RUN_MILLIS * 3 / 4);
   }
 
-  /** Nine parts hold a command of 256 KiB. */
+  /// Nine parts hold a command of 256 KiB.
   @ParameterizedTest
   @CsvSource({"12500, 100, 9, 10", "12500, 1, 1, 1", "100, 100, 1, 2"})
   void onlyAFastAndDistantLinkKeepsPartOfItsWindowWhileIdle(
@@ -84,7 +84,7 @@ class PartWindowTest {
     assertThat(window.isFull()).isTrue();
   }
 
-  /** Sends parts until the window is full, and returns when the link will be free again. */
+  /// Sends parts until the window is full, and returns when the link will be free again.
   private static long fill(Sender sender, long now, long freeAt, long rate, long roundTripMillis) {
     long end = Math.max(freeAt, now);
     while (!sender.window.isFull()) {

@@ -27,11 +27,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Checks that a peer is reported as exited only when its machine resets or refuses the connection.
- */
+/// Checks that a peer is reported as exited only when its machine resets or refuses the connection.
 class PeerExitDetectorTest {
-  /** A proxy that can close its connections as the kernel does when a process dies. */
+  /// A proxy that can close its connections as the kernel does when a process dies.
   private static final class BreakableLink implements AutoCloseable {
     final Queue<Socket> accepted = new ConcurrentLinkedQueue<>();
     private final TcpProxy relay;
@@ -41,10 +39,8 @@ class PeerExitDetectorTest {
       from.transport.peers(TestHost.GROUP, Map.of(to.id, List.of(relay.address())));
     }
 
-    /**
-     * Closes the current connections but keeps accepting new ones. If the peer is then reported as
-     * exited, the cause must be the closed connection and not a refused reconnect.
-     */
+    /// Closes the current connections but keeps accepting new ones. If the peer is then reported as
+    /// exited, the cause must be the closed connection and not a refused reconnect.
     void cut(boolean byReset) throws IOException {
       for (Socket one : List.copyOf(accepted)) {
         if (!one.isClosed()) {
@@ -54,7 +50,7 @@ class PeerExitDetectorTest {
       }
     }
 
-    /** Closes the current connections and refuses new ones. */
+    /// Closes the current connections and refuses new ones.
     void stop() throws IOException {
       relay.close();
     }
@@ -205,10 +201,8 @@ class PeerExitDetectorTest {
     }
   }
 
-  /**
-   * A connection timeout must not be taken as a sign that the peer's process has exited. The test
-   * uses the real timeout messages of gRPC's keepalive and of the kernel.
-   */
+  /// A connection timeout must not be taken as a sign that the peer's process has exited. The test
+  /// uses the real timeout messages of gRPC's keepalive and of the kernel.
   @Test
   void timeoutIsNotAnExit() {
     Status failed = Status.UNAVAILABLE.withDescription("io exception");

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Checks that fast failover recognizes a dead peer when the C library speaks German. */
+/// Checks that fast failover recognizes a dead peer when the C library speaks German.
 @Tag("slow")
 @EnabledOnOs(OS.LINUX)
 class TranslatedSocketErrorTest {

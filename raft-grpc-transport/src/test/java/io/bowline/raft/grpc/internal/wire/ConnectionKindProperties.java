@@ -8,10 +8,8 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/**
- * Checks that every reply uses the stream of its request. A new reply type that is missing from
- * {@link Message#isReply} would be routed to the wrong stream and dropped.
- */
+/// Checks that every reply uses the stream of its request. A new reply type that is missing from
+/// [Message#isReply] would be routed to the wrong stream and dropped.
 class ConnectionKindProperties {
   @Provide
   Arbitrary<Message> messages() {

@@ -31,7 +31,7 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Checks that the decoders reject out-of-range input and name the field. */
+/// Checks that the decoders reject out-of-range input and name the field.
 class DecoderBoundsTest {
   private static final NodeId N1 = NodeId.of("n1");
   private static final Path GOLDEN = Path.of("src/test/resources/golden/wire-2.txt");
@@ -44,10 +44,8 @@ class DecoderBoundsTest {
     return PeerBatchCodec.decode(batch(packet), N1);
   }
 
-  /**
-   * Takes each sample message from the wire format's golden file, sets each uint64 field in turn to
-   * out-of-range values, and expects the decoder to reject it.
-   */
+  /// Takes each sample message from the wire format's golden file, sets each uint64 field in turn
+  /// to out-of-range values, and expects the decoder to reject it.
   @Test
   void rejectsOutOfRangeValueInEveryNumericField() throws IOException {
     int refused = 0;
@@ -113,7 +111,7 @@ class DecoderBoundsTest {
     }
   }
 
-  /** Returns copies of the message, each with one field out of range. */
+  /// Returns copies of the message, each with one field out of range.
   private static List<Message> outOfRangeVariants(Message original) {
     List<Message> mutated = new ArrayList<>();
     for (FieldDescriptor field : original.getDescriptorForType().getFields()) {
@@ -143,10 +141,8 @@ class DecoderBoundsTest {
     return mutated;
   }
 
-  /**
-   * Returns whether the decoder is expected to check this message's range. It is false for packets
-   * such as handshakes, whose term field is unused and ignored.
-   */
+  /// Returns whether the decoder is expected to check this message's range. It is false for packets
+  /// such as handshakes, whose term field is unused and ignored.
   private static boolean isValidated(Message original) {
     return !(original instanceof PeerPacket packet) || packet.getTerm() != 0;
   }
@@ -194,10 +190,8 @@ class DecoderBoundsTest {
     assertThatThrownBy(() -> decode(reply)).hasMessage("runs=65 is over the limit of 64");
   }
 
-  /**
-   * An oversized packet must be rejected before it is parsed, because parsing multiplies its size:
-   * an empty {@code TermRun} takes two bytes on the wire but forty in memory.
-   */
+  /// An oversized packet must be rejected before it is parsed, because parsing multiplies its size:
+  /// an empty `TermRun` takes two bytes on the wire but forty in memory.
   @Test
   void packetSizeIsCheckedBeforeParsing() {
     AppendReply.Builder runs = AppendReply.newBuilder();

@@ -203,11 +203,9 @@ class HelloValidatorTest {
     assertThat(warnings.containing("refused")).isEmpty();
   }
 
-  /**
-   * Opens a group on n2 just as n1 starts that group's handshake. n2 may then send both a "group
-   * not served" refusal and a handshake reply, in either order. The handshake must eventually
-   * complete in both cases.
-   */
+  /// Opens a group on n2 just as n1 starts that group's handshake. n2 may then send both a "group
+  /// not served" refusal and a handshake reply, in either order. The handshake must eventually
+  /// complete in both cases.
   @Test
   @Tag("slow")
   void handshakeCompletesWhenGroupOpensConcurrently() throws IOException {
@@ -238,7 +236,7 @@ class HelloValidatorTest {
     }
   }
 
-  /** Opens the group slightly later in each round, to cover different timings of the race. */
+  /// Opens the group slightly later in each round, to cover different timings of the race.
   private static void openAfterDelay(TestHost host, int round, CompletableFuture<Void> opened) {
     long until = System.nanoTime() + round * 5_000L;
     while (System.nanoTime() < until) {

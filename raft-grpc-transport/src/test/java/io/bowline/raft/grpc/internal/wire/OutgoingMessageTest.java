@@ -23,7 +23,7 @@ class OutgoingMessageTest {
     }
   }
 
-  /** Drains a message of random bytes, and returns the identities of the arrays that held them. */
+  /// Drains a message of random bytes, and returns the identities of the arrays that held them.
   private static List<Integer> drain(int length) throws IOException {
     byte[] content = new byte[length];
     new Random(length).nextBytes(content);

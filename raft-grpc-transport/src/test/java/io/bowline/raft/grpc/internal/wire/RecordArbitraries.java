@@ -29,10 +29,8 @@ import net.jqwik.api.Arbitraries;
 import net.jqwik.api.Arbitrary;
 import net.jqwik.api.Combinators;
 
-/**
- * Generates arbitrary records and sealed interface cases by reflection, so that new cases are
- * covered automatically. Numbers span their whole valid range.
- */
+/// Generates arbitrary records and sealed interface cases by reflection, so that new cases are
+/// covered automatically. Numbers span their whole valid range.
 final class RecordArbitraries {
   private static final Arbitrary<String> NAMES =
       Arbitraries.strings()
@@ -113,9 +111,7 @@ final class RecordArbitraries {
     return Arbitraries.longs().between(1, NetworkInputChecks.MAX_NUMBER);
   }
 
-  /**
-   * Generates AppendEntries whose entry terms and previous term do not exceed the message's term.
-   */
+  /// Generates AppendEntries whose entry terms and previous term do not exceed the message's term.
   private static Arbitrary<Message.AppendEntries> append() {
     return Combinators.combine(
             NAMES.map(NodeId::of),
@@ -160,7 +156,7 @@ final class RecordArbitraries {
     }
   }
 
-  /** Generates batches of up to 20 entries, some of them joined from several slices. */
+  /// Generates batches of up to 20 entries, some of them joined from several slices.
   private static Arbitrary<EntryBatch> batch() {
     Arbitrary<EntryBatch> some =
         Combinators.combine(

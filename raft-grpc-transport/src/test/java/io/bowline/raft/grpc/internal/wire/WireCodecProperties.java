@@ -26,7 +26,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/** Checks the exported encoding. The plugins example runs it on a class path without Netty. */
+/// Checks the exported encoding. The plugins example runs it on a class path without Netty.
 class WireCodecProperties {
   private static final NodeId N1 = NodeId.of("n1");
   private static final GroupId GROUP = GroupId.of("group");
@@ -96,7 +96,7 @@ class WireCodecProperties {
     assertThat(WireCodec.decodeReplies(WireCodec.encodeReplies(replies))).isEqualTo(replies);
   }
 
-  /** Overwrites part of an encoding with a varint that claims a length of 1 GiB, or with noise. */
+  /// Overwrites part of an encoding with a varint that claims a length of 1 GiB, or with noise.
   @Property(tries = 1_000)
   void corruptBytesThrowOnlyIoExceptionAndAllocateLittle(
       @ForAll("encodings") byte[] bytes, @ForAll int at, @ForAll byte noise, @ForAll boolean huge) {

@@ -44,10 +44,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Compares one message of each type with the bytes recorded for this protocol version. Later
- * releases must write and read the same bytes. {@code -Dgolden=rewrite} regenerates the file.
- */
+/// Compares one message of each type with the bytes recorded for this protocol version. Later
+/// releases must write and read the same bytes. `-Dgolden=rewrite` regenerates the file.
 class WireGoldenTest {
   private static final Path FILE = Path.of("src/test/resources/golden/wire-2.txt");
   private static final NodeId N1 = NodeId.of("n1");
@@ -187,7 +185,7 @@ class WireGoldenTest {
     return sampleName(named.getClass());
   }
 
-  /** Returns the label of a type in the golden file, which calls a host message "Word". */
+  /// Returns the label of a type in the golden file, which calls a host message "Word".
   private static String sampleName(Class<?> type) {
     return type == Packet.HostMessage.class ? "Word" : type.getSimpleName();
   }

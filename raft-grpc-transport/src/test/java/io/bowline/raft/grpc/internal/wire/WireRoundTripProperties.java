@@ -26,10 +26,8 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.Provide;
 
-/**
- * Checks that messages survive a round trip through the manual codecs and through generated
- * protobuf code.
- */
+/// Checks that messages survive a round trip through the manual codecs and through generated
+/// protobuf code.
 class WireRoundTripProperties {
   @Provide
   Arbitrary<List<Packet>> packets() {

@@ -22,9 +22,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** A cluster of server processes on empty directories, with a client and resource accounting. */
+/// A cluster of server processes on empty directories, with a client and resource accounting.
 public final class BenchCluster implements AutoCloseable {
-  /** Placeholder in JVM flags that expands to a per-node file name prefix. */
+  /// Placeholder in JVM flags that expands to a per-node file name prefix.
   public static final String NODE_PATH_PLACEHOLDER = "{node}";
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -32,7 +32,7 @@ public final class BenchCluster implements AutoCloseable {
   public final ProcessCluster nodes;
   public final RaftClient<byte[], Long> client;
 
-  /** The cluster's CA, or null without TLS. */
+  /// The cluster's CA, or null without TLS.
   public final @Nullable OpenSslCa authority;
 
   private final @Nullable Tls tls;
@@ -46,7 +46,7 @@ public final class BenchCluster implements AutoCloseable {
     this(directory, size, flags, withTls, BenchNode.class);
   }
 
-  /** Starts servers whose main class takes the {@link NodeArguments}. */
+  /// Starts servers whose main class takes the [NodeArguments].
   public BenchCluster(
       Path directory, int size, List<String> flags, boolean withTls, Class<?> server)
       throws IOException {
@@ -70,10 +70,8 @@ public final class BenchCluster implements AutoCloseable {
         : List.of("tls=" + authority.directory().resolve("node/" + node));
   }
 
-  /**
-   * Issues new certificates for all nodes and the client. Returns the client's certificate
-   * directory.
-   */
+  /// Issues new certificates for all nodes and the client. Returns the client's certificate
+  /// directory.
   public static Path issueCertificates(OpenSslCa authority, int size) throws IOException {
     for (int node = 1; node <= size; node++) {
       authority.issue("node/n" + node);
@@ -81,14 +79,14 @@ public final class BenchCluster implements AutoCloseable {
     return authority.issue("client/honest");
   }
 
-  /** Creates a client transport with its own connections. */
+  /// Creates a client transport with its own connections.
   public GrpcClientTransport transport() {
     return tls == null
         ? GrpcClientTransport.plaintext()
         : GrpcClientTransport.builder().tls(tls).build();
   }
 
-  /** Pins the servers to CPU 0 and this process to CPU 1. */
+  /// Pins the servers to CPU 0 and this process to CPU 1.
   public void pinToSeparateCpus() {
     for (int number = 0; number < nodes.size(); number++) {
       NodeProcess.pin(nodes.process(number).pid(), "0");
@@ -96,7 +94,7 @@ public final class BenchCluster implements AutoCloseable {
     NodeProcess.pin(ProcessHandle.current().pid(), "1");
   }
 
-  /** Returns a client builder that still needs a transport. */
+  /// Returns a client builder that still needs a transport.
   public RaftClientBuilder<byte[], Long> clientBuilder() {
     return RaftClient.builder()
         .cluster(ClusterId.of(BenchNode.CLUSTER))
@@ -110,9 +108,7 @@ public final class BenchCluster implements AutoCloseable {
     return nodes.awaitLeader(TIMEOUT);
   }
 
-  /**
-   * Sends a control command to a node, with a timeout long enough for a busy or starting process.
-   */
+  /// Sends a control command to a node, with a timeout long enough for a busy or starting process.
   public Report ask(int number, String question) throws IOException {
     return Report.parse(
         nodes
@@ -124,7 +120,7 @@ public final class BenchCluster implements AutoCloseable {
                         + nodes.log(number))));
   }
 
-  /** Returns the highest term among the nodes that respond. */
+  /// Returns the highest term among the nodes that respond.
   public long term() {
     return IntStream.range(0, nodes.size())
         .mapToLong(number -> nodes.report(number).map(report -> report.number("term")).orElse(0L))
@@ -132,7 +128,7 @@ public final class BenchCluster implements AutoCloseable {
         .orElseThrow();
   }
 
-  /** Waits until the node reaches the leader's current applied index. */
+  /// Waits until the node reaches the leader's current applied index.
   public void awaitCaughtUp(int number) throws IOException {
     long applied = ask(leader(), "status").number("applied");
     long deadline = System.nanoTime() + TIMEOUT.toNanos();
@@ -146,7 +142,7 @@ public final class BenchCluster implements AutoCloseable {
     }
   }
 
-  /** Returns the command line of one server, which also gets the given arguments. */
+  /// Returns the command line of one server, which also gets the given arguments.
   public static List<String> command(
       ProcessCluster cluster,
       int number,

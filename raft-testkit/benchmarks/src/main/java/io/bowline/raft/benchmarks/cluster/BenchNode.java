@@ -16,10 +16,8 @@ import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Membership;
 import java.time.Duration;
 
-/**
- * A benchmark server process, which takes the {@link NodeArguments}. Reports its status and disk
- * activity to the parent. On SIGTERM it closes the host, which transfers leadership.
- */
+/// A benchmark server process, which takes the [NodeArguments]. Reports its status and disk
+/// activity to the parent. On SIGTERM it closes the host, which transfers leadership.
 public final class BenchNode {
   public static final String CLUSTER = "bench";
   public static final GroupId GROUP = GroupId.of("bench");
@@ -28,15 +26,13 @@ public final class BenchNode {
 
   private static final String WATCHES = "bench.watches";
 
-  /** The JVM flag that makes a server run a {@link LastKeyRegister}. */
+  /// The JVM flag that makes a server run a [LastKeyRegister].
   public static final String WATCHES_FLAG = "-D" + WATCHES + "=true";
 
   private BenchNode() {}
 
-  /**
-   * Returns the JVM flag that sets the {@code leaseBound} setting for leader leases when the group
-   * is created. A value of 0 disables leases.
-   */
+  /// Returns the JVM flag that sets the `leaseBound` setting for leader leases when the group is
+  /// created. A value of 0 disables leases.
   public static String leaseFlag(long millis) {
     return "-D" + LEASE_MILLIS + "=" + millis;
   }

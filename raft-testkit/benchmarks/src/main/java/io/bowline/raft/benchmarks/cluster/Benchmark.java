@@ -11,7 +11,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** A benchmark command that works in a directory named after the command. */
+/// A benchmark command that works in a directory named after the command.
 @Command(mixinStandardHelpOptions = true, showDefaultValues = true)
 public abstract class Benchmark implements Callable<Integer> {
   @Option(
@@ -23,7 +23,7 @@ public abstract class Benchmark implements Callable<Integer> {
 
   @Spec protected CommandSpec spec = CommandSpec.create();
 
-  /** Runs the benchmark in its directory, which exists, and returns the exit code. */
+  /// Runs the benchmark in its directory, which exists, and returns the exit code.
   protected abstract int run() throws Exception;
 
   @Override
@@ -32,11 +32,9 @@ public abstract class Benchmark implements Callable<Integer> {
     return run();
   }
 
-  /**
-   * Creates or marks the command's {@code --directory}, whose contents the command may then delete.
-   *
-   * @throws ParameterException if the directory holds files and no benchmark has used it
-   */
+  /// Creates or marks the command's `--directory`, whose contents the command may then delete.
+  ///
+  /// @throws ParameterException if the directory holds files and no benchmark has used it
   public static void claim(Path directory, CommandLine command) throws IOException {
     boolean isDefault = !command.getParseResult().hasMatchedOption("--directory");
     if (!ScratchDirectory.claim(directory, "bench", isDefault)) {

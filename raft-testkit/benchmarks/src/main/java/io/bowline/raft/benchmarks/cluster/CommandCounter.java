@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 
-/** A minimal state machine that counts commands and ignores their content. */
+/// A minimal state machine that counts commands and ignores their content.
 public final class CommandCounter implements StateMachine<byte[], Long>, Snapshottable {
   private static final byte[] EMPTY = new byte[0];
 
@@ -40,7 +40,7 @@ public final class CommandCounter implements StateMachine<byte[], Long>, Snapsho
     count = new DataInputStream(state).readLong();
   }
 
-  /** A codec that avoids copies, because benchmark payloads are never modified or read. */
+  /// A codec that avoids copies, because benchmark payloads are never modified or read.
   public static final Codec<byte[]> OPAQUE =
       new Codec<>() {
         @Override

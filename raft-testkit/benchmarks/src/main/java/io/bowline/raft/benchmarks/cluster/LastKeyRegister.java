@@ -12,9 +12,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
 
-/** A minimal state machine with watches. Each command is a key, which it keeps and signals. */
+/// A minimal state machine with watches. Each command is a key, which it keeps and signals.
 public final class LastKeyRegister implements QueryableStateMachine<byte[], Long>, Snapshottable {
-  /** Returns 1 if the request is the last key written, otherwise 0. A watch waits for 1. */
+  /// Returns 1 if the request is the last key written, otherwise 0. A watch waits for 1.
   public static final QueryType<String, Long> IS_LAST =
       QueryType.of("is-last", Codec.utf8(), Codec.int64())
           .waitingOn(key -> key, (_, isLast) -> isLast == 1);

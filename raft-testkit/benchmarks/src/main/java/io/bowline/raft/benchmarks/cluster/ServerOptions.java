@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import picocli.CommandLine.Option;
 
-/** The {@code --jvm} option of the benchmarks whose servers need no special JVM flags. */
+/// The `--jvm` option of the benchmarks whose servers need no special JVM flags.
 public final class ServerOptions {
   @Option(
       names = "--jvm",
@@ -15,7 +15,7 @@ public final class ServerOptions {
       description = "JVM flags for the servers.")
   private List<String> jvm = List.of();
 
-  /** Starts a cluster whose servers get the user's JVM flags, followed by {@code extraFlags}. */
+  /// Starts a cluster whose servers get the user's JVM flags, followed by `extraFlags`.
   public BenchCluster start(Path directory, int size, String... extraFlags) throws IOException {
     return new BenchCluster(
         directory, size, Stream.concat(jvm.stream(), Stream.of(extraFlags)).toList());

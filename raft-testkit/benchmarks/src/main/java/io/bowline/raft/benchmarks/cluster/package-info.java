@@ -1,4 +1,4 @@
-/** The cluster of server processes that most benchmarks measure, and their shared options. */
+/// The cluster of server processes that most benchmarks measure, and their shared options.
 @NullMarked
 package io.bowline.raft.benchmarks.cluster;
 

@@ -35,10 +35,8 @@ import org.openjdk.jmh.runner.Runner;
 import org.openjdk.jmh.runner.RunnerException;
 import org.openjdk.jmh.runner.options.OptionsBuilder;
 
-/**
- * Measures the protocol core on one thread. The leader of three nodes appends a batch of 32-byte
- * entries, sends it, receives acknowledgements from its disk and both followers, and commits.
- */
+/// Measures the protocol core on one thread. The leader of three nodes appends a batch of 32-byte
+/// entries, sends it, receives acknowledgements from its disk and both followers, and commits.
 @State(Scope.Thread)
 @BenchmarkMode(Mode.Throughput)
 @OutputTimeUnit(TimeUnit.SECONDS)
@@ -51,7 +49,7 @@ public class CoreBenchmark {
   private static final NodeId SELF = NodeId.of("n1");
   private static final List<NodeId> PEERS = List.of(NodeId.of("n2"), NodeId.of("n3"));
 
-  /** Entries in a batch. */
+  /// Entries in a batch.
   @Param({"1", "64", "1024"})
   public int entries;
 
@@ -62,7 +60,7 @@ public class CoreBenchmark {
   private long write;
   private long committed;
 
-  /** Creates the benchmark; only JMH calls this constructor. */
+  /// Creates the benchmark; only JMH calls this constructor.
   public CoreBenchmark() {
     core = newCore();
   }
@@ -96,7 +94,7 @@ public class CoreBenchmark {
     return new Incarnation(1, id.hashCode());
   }
 
-  /** Elects the node and commits its no-op entry. */
+  /// Elects the node and commits its no-op entry.
   @Setup
   public void elect() {
     core = newCore();
@@ -111,7 +109,7 @@ public class CoreBenchmark {
     replicate(1);
   }
 
-  /** Takes one batch of entries from proposal to commit; this is the measured operation. */
+  /// Takes one batch of entries from proposal to commit; this is the measured operation.
   @Benchmark
   public long proposeReplicateCommit() {
     now += 1_000;
@@ -124,7 +122,7 @@ public class CoreBenchmark {
     return committed;
   }
 
-  /** Feeds the core the send, fsync and acknowledgement events for {@code count} new entries. */
+  /// Feeds the core the send, fsync and acknowledgement events for `count` new entries.
   private void replicate(int count) {
     last += count;
     for (NodeId peer : PEERS) {
@@ -163,10 +161,8 @@ public class CoreBenchmark {
     }
   }
 
-  /**
-   * Runs the benchmark with JMH's GC profiler, and prints entries per second and bytes allocated
-   * per entry.
-   */
+  /// Runs the benchmark with JMH's GC profiler, and prints entries per second and bytes allocated
+  /// per entry.
   public static void main(String[] args) throws RunnerException {
     Collection<RunResult> results =
         new Runner(

@@ -1,4 +1,4 @@
-/** A JMH benchmark of the pure core, which uses APIs that applications cannot access. */
+/// A JMH benchmark of the pure core, which uses APIs that applications cannot access.
 @NullMarked
 package io.bowline.raft.benchmarks.core;
 

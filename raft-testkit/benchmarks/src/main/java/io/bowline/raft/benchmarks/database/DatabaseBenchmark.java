@@ -42,14 +42,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
-/**
- * Checks that compaction, disk use, heap and write latency do not grow with a state in RocksDB, and
- * that a large state can be transferred, backed up and recovered.
- *
- * <p>A compaction's cost is all that the leader writes to disk from one compaction to the next,
- * except its Raft log. The median of three includes the database's flush, but not its occasional
- * compactions, which depend on the workload and would also occur without Raft.
- */
+/// Checks that compaction, disk use, heap and write latency do not grow with a state in RocksDB,
+/// and that a large state can be transferred, backed up and recovered.
+///
+/// A compaction's cost is all that the leader writes to disk from one compaction to the next,
+/// except its Raft log. The median of three includes the database's flush, but not its occasional
+/// compactions, which depend on the workload and would also occur without Raft.
 @Command(name = "database", description = "Measures a small and a large state in RocksDB.")
 public final class DatabaseBenchmark extends Benchmark {
   private static final int MEASURED_COMPACTIONS = 3;
@@ -84,7 +82,7 @@ public final class DatabaseBenchmark extends Benchmark {
 
   private final PerformanceTargetChecker targets = new PerformanceTargetChecker();
 
-  /** The figures of one cluster. Sizes are in bytes, and latencies in nanoseconds. */
+  /// The figures of one cluster. Sizes are in bytes, and latencies in nanoseconds.
   private static final class Result {
     long compaction;
     long snapshots;
@@ -222,7 +220,7 @@ public final class DatabaseBenchmark extends Benchmark {
     result.database = SystemStats.bytes(DatabaseNode.database(nodes.data(leader)).toFile());
   }
 
-  /** Waits for the process to stop writing, so that background work counts for its own cycle. */
+  /// Waits for the process to stop writing, so that background work counts for its own cycle.
   private static long settledWrittenBytes(long pid) throws IOException {
     long earlier;
     long now = SystemStats.writtenBytes(pid);
@@ -386,7 +384,7 @@ public final class DatabaseBenchmark extends Benchmark {
     return end;
   }
 
-  /** Returns whether the node's job has succeeded, and throws if it has failed. */
+  /// Returns whether the node's job has succeeded, and throws if it has failed.
   private static boolean isFinished(Report status, ProcessCluster nodes, int number)
       throws IOException {
     if (status.text("job").equals("failed")) {
@@ -395,7 +393,7 @@ public final class DatabaseBenchmark extends Benchmark {
     return status.text("job").equals("done");
   }
 
-  /** Polls a node's status until it meets the condition, and shows its snapshot work meanwhile. */
+  /// Polls a node's status until it meets the condition, and shows its snapshot work meanwhile.
   private static Report await(String step, ProcessCluster nodes, int number, Predicate<Report> done)
       throws IOException {
     long start = System.nanoTime();

@@ -32,15 +32,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Collectors;
 
-/**
- * A server process that runs {@link Rows} on RocksDB. It takes the {@link NodeArguments}, and
- * optionally start ({@code join} or {@code resume}). A long control command starts a job, whose
- * result appears in the status.
- */
+/// A server process that runs [Rows] on RocksDB. It takes the [NodeArguments], and optionally start
+/// (`join` or `resume`). A long control command starts a job, whose result appears in the status.
 public final class DatabaseNode implements RaftListener {
   static final long COMPACTION_BYTES = 8 << 20;
 
-  /** The property for the group's feature level. Below level 3, snapshots are only on request. */
+  /// The property for the group's feature level. Below level 3, snapshots are only on request.
   static final String LEVEL = "bench.featureLevel";
 
   private static final long SNAPSHOT_BYTES_PER_SECOND = 256 << 20;

@@ -14,13 +14,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 
-/**
- * The benchmark's service. Its values are incompressible and are derived from their keys, so a
- * short command loads much data, and a replica can verify itself.
- *
- * <p>A command from {@link #load} fills the table of rows. Any other command appends one value to a
- * journal, and replies with the journal's length, as the load generators expect.
- */
+/// The benchmark's service. Its values are incompressible and are derived from their keys, so a
+/// short command loads much data, and a replica can verify itself.
+///
+/// A command from [#load] fills the table of rows. Any other command appends one value to a
+/// journal, and replies with the journal's length, as the load generators expect.
 final class Rows implements RocksApplication<byte[], Long> {
   static final int ROW_BYTES = 1_000;
   static final int ROWS_PER_MEGABYTE = 1_000;
@@ -33,7 +31,7 @@ final class Rows implements RocksApplication<byte[], Long> {
   private static final Table<String, Long> LENGTHS =
       Table.of("writes.length", KeyCodec.utf8(), Codec.int64());
 
-  /** Returns the command that writes the megabyte of rows with this zero-based number. */
+  /// Returns the command that writes the megabyte of rows with this zero-based number.
   static byte[] load(long megabyte) {
     return Codec.int64().encode(megabyte);
   }
@@ -63,7 +61,7 @@ final class Rows implements RocksApplication<byte[], Long> {
     return List.of(RocksQuery.scan(SCAN, (view, _) -> view.scan(ROWS).count()));
   }
 
-  /** Reports how many consecutive keys of each table, from 0, have the right value. */
+  /// Reports how many consecutive keys of each table, from 0, have the right value.
   static String verify(RocksView view) {
     return "rows="
         + countIntact(view, ROWS, ROW_BYTES)

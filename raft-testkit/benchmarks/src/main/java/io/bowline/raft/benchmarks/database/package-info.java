@@ -1,4 +1,4 @@
-/** The benchmark of a large state in RocksDB. */
+/// The benchmark of a large state in RocksDB.
 @NullMarked
 package io.bowline.raft.benchmarks.database;
 

@@ -31,11 +31,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
-/**
- * A benchmark server process that hosts many Raft groups. It takes the {@link NodeArguments}, the
- * number of groups, and three Boolean arguments: shared (the groups share one write-ahead log),
- * balanced (leaders are spread evenly over the hosts) and resume (do not bootstrap).
- */
+/// A benchmark server process that hosts many Raft groups. It takes the [NodeArguments], the number
+/// of groups, and three Boolean arguments: shared (the groups share one write-ahead log), balanced
+/// (leaders are spread evenly over the hosts) and resume (do not bootstrap).
 final class MultiGroupBenchNode {
   private static final long SNAPSHOT_EVERY_BYTES = 16 << 20;
 

@@ -24,7 +24,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Measures resource use and throughput with many groups on three hosts. */
+/// Measures resource use and throughput with many groups on three hosts.
 @Command(
     name = "groups",
     description =
@@ -132,7 +132,7 @@ public final class MultiGroupBenchmark extends Benchmark {
     System.out.println(perGroup.markdown(operation + " of a group"));
   }
 
-  /** Pauses every host, so that all groups lose their leaders at once. */
+  /// Pauses every host, so that all groups lose their leaders at once.
   private void measurePauseRecovery(MultiGroupCluster cluster) throws IOException {
     long elections = cluster.sum("elections");
     IntStream.range(0, MultiGroupCluster.SIZE)
@@ -148,7 +148,7 @@ public final class MultiGroupBenchmark extends Benchmark {
         30);
   }
 
-  /** The JIT compilers keep working on the code of the bootstrap after the groups are idle. */
+  /// The JIT compilers keep working on the code of the bootstrap after the groups are idle.
   private static double cpuSecondsWithoutJit(long pid) throws IOException {
     return SystemStats.cpuSeconds(pid) - SystemStats.compilerSeconds(pid);
   }
@@ -183,7 +183,7 @@ public final class MultiGroupBenchmark extends Benchmark {
     bounds.atMost("seconds until all have stopped", (System.nanoTime() - began) / 1e9, 30);
   }
 
-  /** Compares 64 groups on a shared log with a single group on its own log. */
+  /// Compares 64 groups on a shared log with a single group on its own log.
   private void measureBusy() throws IOException {
     try (MultiGroupCluster many = cluster("many", BUSY, true, false);
         MultiGroupCluster one = cluster("one", 1, false, false)) {
@@ -204,10 +204,8 @@ public final class MultiGroupBenchmark extends Benchmark {
     }
   }
 
-  /**
-   * Compares the 30 s after commands grow from 32 B to 1 KiB with the steady rate. The new load
-   * takes branches that the JIT compilers left out, so the JVMs discard code and compile it again.
-   */
+  /// Compares the 30 s after commands grow from 32 B to 1 KiB with the steady rate. The new load
+  /// takes branches that the JIT compilers left out, so the JVMs discard code and compile it again.
   private void measureLoadChange() throws IOException {
     try (MultiGroupCluster cluster = cluster("change", BUSY, true, false)) {
       cluster.start();
@@ -234,7 +232,7 @@ public final class MultiGroupBenchmark extends Benchmark {
     }
   }
 
-  /** Measures an uninterrupted load, and prints a row for each window. */
+  /// Measures an uninterrupted load, and prints a row for each window.
   private static List<Measurement> measureWindows(
       MultiGroupCluster cluster, String phase, int bytes, int count) throws IOException {
     List<Measurement> windows = cluster.measureWindows(bytes, OUTSTANDING, count, WINDOW_SECONDS);
@@ -263,10 +261,8 @@ public final class MultiGroupBenchmark extends Benchmark {
     }
   }
 
-  /**
-   * Checks that the first cluster's median throughput is at least {@code minRatio} times the
-   * second's. The two are measured alternately, five times each.
-   */
+  /// Checks that the first cluster's median throughput is at least `minRatio` times the second's.
+  /// The two are measured alternately, five times each.
   private void compare(
       String what, MultiGroupCluster first, MultiGroupCluster second, int bytes, double minRatio)
       throws IOException {
@@ -329,10 +325,8 @@ public final class MultiGroupBenchmark extends Benchmark {
     return p99;
   }
 
-  /**
-   * Sends about 500 writes per second, spread over all groups except the one that the benchmark
-   * loads heavily, and returns their p99 latency in milliseconds.
-   */
+  /// Sends about 500 writes per second, spread over all groups except the one that the benchmark
+  /// loads heavily, and returns their p99 latency in milliseconds.
   private static double p99OfOthers(MultiGroupCluster cluster, int seconds) {
     Recorder latency = new Recorder(3);
     List<CompletableFuture<?>> calls = new ArrayList<>();

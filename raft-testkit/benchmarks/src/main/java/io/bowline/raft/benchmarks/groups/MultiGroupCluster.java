@@ -30,7 +30,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** Three server processes with many groups, and a client for each group. */
+/// Three server processes with many groups, and a client for each group.
 final class MultiGroupCluster implements AutoCloseable {
   static final int SIZE = 3;
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -41,7 +41,7 @@ final class MultiGroupCluster implements AutoCloseable {
   private final GrpcClientTransport transport = GrpcClientTransport.plaintext();
   private final Map<Integer, RaftClient<byte[], Long>> clients = new TreeMap<>();
 
-  /** Wipes the directory and configures the servers without starting them. */
+  /// Wipes the directory and configures the servers without starting them.
   MultiGroupCluster(
       Path directory, int groups, boolean isShared, boolean isBalanced, List<String> jvm)
       throws IOException {
@@ -71,7 +71,7 @@ final class MultiGroupCluster implements AutoCloseable {
             });
   }
 
-  /** Starts all servers. Returns the seconds until every replica is healthy. */
+  /// Starts all servers. Returns the seconds until every replica is healthy.
   double start() throws IOException {
     nodes.startAll();
     return await("all groups serve", this::servesAll);
@@ -81,7 +81,7 @@ final class MultiGroupCluster implements AutoCloseable {
     return sum("serving") == (long) SIZE * groups;
   }
 
-  /** Waits for the condition and returns the elapsed seconds. */
+  /// Waits for the condition and returns the elapsed seconds.
   double await(String what, BooleanSupplier condition) throws IOException {
     long began = System.nanoTime();
     while (!condition.getAsBoolean()) {
@@ -93,7 +93,7 @@ final class MultiGroupCluster implements AutoCloseable {
     return (System.nanoTime() - began) / 1e9;
   }
 
-  /** Sends a control command to a server. Returns an empty report if the server is down. */
+  /// Sends a control command to a server. Returns an empty report if the server is down.
   Report ask(int number, String question) {
     return Report.parse(
         nodes.process(number).isAlive()
@@ -101,7 +101,7 @@ final class MultiGroupCluster implements AutoCloseable {
             : "");
   }
 
-  /** Sends a control command to all servers in parallel. */
+  /// Sends a control command to all servers in parallel.
   List<Report> askAll(String question) {
     List<CompletableFuture<Report>> all =
         IntStream.range(0, SIZE)
@@ -116,10 +116,8 @@ final class MultiGroupCluster implements AutoCloseable {
     return askAll("status").stream().mapToLong(report -> report.number(metric)).sum();
   }
 
-  /**
-   * Returns whether every group has a leader and the running hosts' leader counts differ by at most
-   * one.
-   */
+  /// Returns whether every group has a leader and the running hosts' leader counts differ by at
+  /// most one.
   boolean areLeadersBalanced() {
     LongSummaryStatistics led =
         askAll("status").stream()
@@ -144,7 +142,7 @@ final class MultiGroupCluster implements AutoCloseable {
                 .open());
   }
 
-  /** Writes once to each group and returns the number of failures. */
+  /// Writes once to each group and returns the number of failures.
   long writeToAll() {
     return IntStream.range(0, groups)
         .mapToObj(group -> client(group).submit(new byte[32]))
@@ -154,7 +152,7 @@ final class MultiGroupCluster implements AutoCloseable {
         .count();
   }
 
-  /** Writes until the JIT compilers are quiet, but for at most {@code maxSeconds}. */
+  /// Writes until the JIT compilers are quiet, but for at most `maxSeconds`.
   void warmUp(int payloadBytes, int outstanding, double maxSeconds) throws IOException {
     ClosedLoop loop = startWrites(payloadBytes, outstanding);
     JitWarmup.awaitQuiet(nodes, maxSeconds);
@@ -163,7 +161,7 @@ final class MultiGroupCluster implements AutoCloseable {
 
   record Measurement(double writesPerSecond, ResourceCounts perWrite) {}
 
-  /** Measures one window with {@code outstanding} writes in flight over all groups. */
+  /// Measures one window with `outstanding` writes in flight over all groups.
   Measurement measure(int payloadBytes, int outstanding, double seconds) throws IOException {
     ResourceCounts countsBefore = ResourceCounts.of(nodes);
     ClosedLoop loop = startWrites(payloadBytes, outstanding);
@@ -177,7 +175,7 @@ final class MultiGroupCluster implements AutoCloseable {
         rate, ResourceCounts.of(nodes).perOperationSince(countsBefore, loop.committed.sum()));
   }
 
-  /** Measures consecutive windows of one load, from its first write on. */
+  /// Measures consecutive windows of one load, from its first write on.
   List<Measurement> measureWindows(int payloadBytes, int outstanding, int count, double seconds)
       throws IOException {
     List<Measurement> windows = new ArrayList<>();
@@ -201,10 +199,8 @@ final class MultiGroupCluster implements AutoCloseable {
     return windows;
   }
 
-  /**
-   * Sends each write to a random group, as hashed keys do. A separate loop per group would keep
-   * that group's writes together, and so overstate the batch size.
-   */
+  /// Sends each write to a random group, as hashed keys do. A separate loop per group would keep
+  /// that group's writes together, and so overstate the batch size.
   private ClosedLoop startWrites(int payloadBytes, int outstanding) {
     List<RaftClient<byte[], Long>> all = IntStream.range(0, groups).mapToObj(this::client).toList();
     byte[] payload = new byte[payloadBytes];

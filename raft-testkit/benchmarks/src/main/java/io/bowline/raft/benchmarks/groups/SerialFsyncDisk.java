@@ -11,7 +11,7 @@ import io.bowline.raft.disk.ForwardingDiskFile;
 import java.io.IOException;
 import java.util.concurrent.locks.ReentrantLock;
 
-/** A disk that, in slow mode, runs one fsync at a time and makes each take at least 5 ms. */
+/// A disk that, in slow mode, runs one fsync at a time and makes each take at least 5 ms.
 final class SerialFsyncDisk extends ForwardingDisk {
   private static final double SECONDS = 0.005;
 

@@ -1,4 +1,4 @@
-/** The benchmark of hosts with many Raft groups. */
+/// The benchmark of hosts with many Raft groups.
 @NullMarked
 package io.bowline.raft.benchmarks.groups;
 

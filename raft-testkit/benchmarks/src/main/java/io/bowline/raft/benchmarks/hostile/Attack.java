@@ -1,6 +1,6 @@
 package io.bowline.raft.benchmarks.hostile;
 
-/** The kinds of hostile traffic that {@link Attacker} sends to the benchmark cluster. */
+/// The kinds of hostile traffic that [Attacker] sends to the benchmark cluster.
 enum Attack {
   EXPIRED("expired certificate", "expired", ExpectedResponse.REFUSED),
   OTHER_CLUSTER("certificate of another cluster", "staging", ExpectedResponse.REFUSED),
@@ -34,19 +34,19 @@ enum Attack {
   UNREAD("queries whose answers are not read", "client/thief", ExpectedResponse.LOAD),
   TLS_TO_PLAINTEXT("TLS to a port without it", "none", ExpectedResponse.REFUSED);
 
-  /** How the node must respond to the traffic. */
+  /// How the node must respond to the traffic.
   enum ExpectedResponse {
-    /** The node never completes the handshake. */
+    /// The node never completes the handshake.
     REFUSED,
-    /** The node accepts the certificate, then closes the connection. */
+    /// The node accepts the certificate, then closes the connection.
     CUT_OFF,
-    /** The node treats the traffic as ordinary client load, subject to its limits. */
+    /// The node treats the traffic as ordinary client load, subject to its limits.
     LOAD
   }
 
   final String description;
 
-  /** Directory of the certificate to present, relative to the cluster's certificate directory. */
+  /// Directory of the certificate to present, relative to the cluster's certificate directory.
   final String certificatePath;
 
   final ExpectedResponse expectedResponse;

@@ -22,14 +22,12 @@ import java.util.concurrent.atomic.AtomicReference;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A child process that sends hostile traffic to a benchmark node: {@code Attacker CERTIFICATES}.
- *
- * <p>The parent starts an attack by sending the line {@code ATTACK FROM HOST PORT}. Any other line
- * stops the attack and makes this process busy-wait, so that it uses about as much CPU between
- * attacks as during one. The reply to each line gives the previous attack's numbers of connection
- * attempts and completed handshakes.
- */
+/// A child process that sends hostile traffic to a benchmark node: `Attacker CERTIFICATES`.
+///
+/// The parent starts an attack by sending the line `ATTACK FROM HOST PORT`. Any other line stops
+/// the attack and makes this process busy-wait, so that it uses about as much CPU between attacks
+/// as during one. The reply to each line gives the previous attack's numbers of connection attempts
+/// and completed handshakes.
 final class Attacker {
   private static final int STREAMS = 10_000;
 
@@ -198,10 +196,8 @@ final class Attacker {
     raw(recordedHandshake);
   }
 
-  /**
-   * Starts a long TLS record on each connection, then sends one byte per second. Reopens closed
-   * connections.
-   */
+  /// Starts a long TLS record on each connection, then sends one byte per second. Reopens closed
+  /// connections.
   private void sendSlowly() {
     while (!stopped) {
       for (int missing = 1_000 - connections.size(); missing > 0 && !stopped; missing--) {
@@ -282,10 +278,8 @@ final class Attacker {
     }
   }
 
-  /**
-   * Announces an 8 MiB message but sends only its beginning, so that the node waits for the rest.
-   * The part that is sent fits in the stream's HTTP/2 flow-control window.
-   */
+  /// Announces an 8 MiB message but sends only its beginning, so that the node waits for the rest.
+  /// The part that is sent fits in the stream's HTTP/2 flow-control window.
   private static void unfinished(RawHttp2Connection line, int stream) throws IOException {
     line.writeLengthPrefix(stream, 8 << 20);
     for (int i = 0; i < 30; i++) {
@@ -302,11 +296,9 @@ final class Attacker {
     }
   }
 
-  /**
-   * Sends one batch of requests and pauses, so that repeated calls send about 30,000 requests per
-   * second. Every fourth batch opens a new HTTP/2 stream, because the node resets a stream that
-   * exceeds its flow-control window.
-   */
+  /// Sends one batch of requests and pauses, so that repeated calls send about 30,000 requests per
+  /// second. Every fourth batch opens a new HTTP/2 stream, because the node resets a stream that
+  /// exceeds its flow-control window.
   private void sendRequests(RawHttp2Connection line, int iteration) throws IOException {
     int stream = iteration % 4 == 1 ? hello(line) : line.lastStreamId();
     ClientBatch.Builder batch = ClientBatch.newBuilder();

@@ -30,16 +30,14 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/**
- * Measures the effect of each {@link Attack} on the leader and on legitimate clients.
- *
- * <p>The servers share one CPU. The clients share another with the attacker process, which has the
- * lowest priority and busy-waits between attacks to keep the CPU load comparable.
- *
- * <p>An attack can raise latency briefly just because it triggers server code that the JIT has not
- * compiled yet. So if the clients' p99 latency misses its target, the attack is extended to a
- * minute, or less in a short run, and judged by all writes of that time.
- */
+/// Measures the effect of each [Attack] on the leader and on legitimate clients.
+///
+/// The servers share one CPU. The clients share another with the attacker process, which has the
+/// lowest priority and busy-waits between attacks to keep the CPU load comparable.
+///
+/// An attack can raise latency briefly just because it triggers server code that the JIT has not
+/// compiled yet. So if the clients' p99 latency misses its target, the attack is extended to a
+/// minute, or less in a short run, and judged by all writes of that time.
 @Command(
     name = "strangers",
     description =
@@ -47,10 +45,8 @@ import picocli.CommandLine.Option;
 public final class HostileTrafficBenchmark extends Benchmark {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  /**
-   * JVM flags for the servers. JIT compiler threads get low priority, because each new attack
-   * triggers seconds of compilation that would otherwise delay client requests.
-   */
+  /// JVM flags for the servers. JIT compiler threads get low priority, because each new attack
+  /// triggers seconds of compilation that would otherwise delay client requests.
   private static final List<String> SERVER_FLAGS =
       List.of(
           "-Xms256m",
@@ -71,7 +67,7 @@ public final class HostileTrafficBenchmark extends Benchmark {
           + "| baseline p99 ms | attack p99 ms | ratio | new client ms | log lines "
           + "|\n|---|---|---|---|---|---|---|---|---|---|---|";
 
-  /** The leader's resource use and the legitimate clients' latencies over one interval. */
+  /// The leader's resource use and the legitimate clients' latencies over one interval.
   private record Window(
       Histogram latencies,
       double cpu,
@@ -83,7 +79,7 @@ public final class HostileTrafficBenchmark extends Benchmark {
       return latencies.getValueAtPercentile(99) / 1e6;
     }
 
-    /** Merges in the latencies and peak descriptor count of an earlier window. */
+    /// Merges in the latencies and peak descriptor count of an earlier window.
     Window with(Window earlier) {
       Histogram all = latencies.copy();
       all.add(earlier.latencies);
@@ -101,10 +97,8 @@ public final class HostileTrafficBenchmark extends Benchmark {
       description = "Duration of each attack and of the baseline before it.")
   double seconds;
 
-  /**
-   * The default warm-up is long because the servers' JIT compiler threads run at low priority. They
-   * need more than 45 s.
-   */
+  /// The default warm-up is long because the servers' JIT compiler threads run at low priority.
+  /// They need more than 45 s.
   @Option(
       names = "--prewarm",
       defaultValue = "150",
@@ -282,10 +276,8 @@ public final class HostileTrafficBenchmark extends Benchmark {
             underAttack.lines() - baseline.lines()));
   }
 
-  /**
-   * Measures client latency and the leader's resource use for the given time. Memory use and a new
-   * client's response time are measured only afterwards, because measuring them disturbs latency.
-   */
+  /// Measures client latency and the leader's resource use for the given time. Memory use and a new
+  /// client's response time are measured only afterwards, because measuring them disturbs latency.
   private static Window measureWindow(
       BenchCluster cluster, OpenLoopLoadGenerator honest, double seconds)
       throws IOException, InterruptedException {
@@ -317,7 +309,7 @@ public final class HostileTrafficBenchmark extends Benchmark {
     return Files.readAllLines(cluster.nodes.log(cluster.leader())).size();
   }
 
-  /** Returns a new client's time to its first reply, or NaN if the query fails. */
+  /// Returns a new client's time to its first reply, or NaN if the query fails.
   private static double newClientMillis(BenchCluster cluster) throws InterruptedException {
     long begin = System.nanoTime();
     try (GrpcClientTransport transport = cluster.transport();

@@ -34,10 +34,8 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
 
-/**
- * A minimal HTTP/2 client that lets {@link Attacker} write raw frames and choose its source
- * address. It does not verify the server's certificate.
- */
+/// A minimal HTTP/2 client that lets [Attacker] write raw frames and choose its source address. It
+/// does not verify the server's certificate.
 final class RawHttp2Connection implements AutoCloseable {
   static final String CLIENT = "bowline.raft.v1.Client/Requests";
   static final String PEER = "bowline.raft.v1.Peer/Control";
@@ -46,7 +44,7 @@ final class RawHttp2Connection implements AutoCloseable {
   static final int SETTINGS = 4;
   static final int FRAME_BYTES = 16_384;
 
-  /** The first 16 KiB sent, as they appeared on the wire. */
+  /// The first 16 KiB sent, as they appeared on the wire.
   final ByteArrayOutputStream recordedBytes = new ByteArrayOutputStream();
 
   private final Socket plain = new RecordingSocket();
@@ -68,9 +66,7 @@ final class RawHttp2Connection implements AutoCloseable {
     }
   }
 
-  /**
-   * Creates a TLS context that presents the certificate in the directory, if the directory exists.
-   */
+  /// Creates a TLS context that presents the certificate in the directory, if the directory exists.
   static SSLContext context(Path directory) throws IOException, GeneralSecurityException {
     char[] none = {};
     KeyStore store = KeyStore.getInstance("JKS");
@@ -98,9 +94,7 @@ final class RawHttp2Connection implements AutoCloseable {
     return context;
   }
 
-  /**
-   * Performs a full TLS handshake. Avoids session resumption, which would be cheaper for the node.
-   */
+  /// Performs a full TLS handshake. Avoids session resumption, which would be cheaper for the node.
   RawHttp2Connection tls(SSLContext context) throws IOException {
     SSLSocket secure =
         (SSLSocket)
@@ -116,7 +110,7 @@ final class RawHttp2Connection implements AutoCloseable {
     return preface();
   }
 
-  /** Returns the server's certificate. Call after {@link #tls}. */
+  /// Returns the server's certificate. Call after [#tls].
   Certificate certificate() throws IOException {
     return ((SSLSocket) socket).getSession().getPeerCertificates()[0];
   }
@@ -143,7 +137,7 @@ final class RawHttp2Connection implements AutoCloseable {
     out.write(body);
   }
 
-  /** Opens a stream and returns its ID. */
+  /// Opens a stream and returns its ID.
   int open(String method) throws IOException {
     ByteArrayOutputStream block = new ByteArrayOutputStream();
     // HPACK static table entries for ":method: POST" and ":scheme: https" (RFC 7541 §6.1).
@@ -173,22 +167,20 @@ final class RawHttp2Connection implements AutoCloseable {
     return lastStream;
   }
 
-  /** Writes the gRPC length prefix of a message. */
+  /// Writes the gRPC length prefix of a message.
   void writeLengthPrefix(int stream, int length) throws IOException {
     frame(DATA, 0, stream, ByteBuffer.allocate(5).put((byte) 0).putInt(length).array());
   }
 
-  /** Sends a message, which must fit in one frame. */
+  /// Sends a message, which must fit in one frame.
   void send(int stream, MessageLite.Builder message) throws IOException {
     byte[] bytes = message.build().toByteArray();
     writeLengthPrefix(stream, bytes.length);
     frame(DATA, 0, stream, bytes);
   }
 
-  /**
-   * Flushes the output and returns whether the node answers with its own handshake message (hello).
-   * Throws if the node disconnects or does not answer in time.
-   */
+  /// Flushes the output and returns whether the node answers with its own handshake message
+  /// (hello). Throws if the node disconnects or does not answer in time.
   boolean receivesHello() throws IOException {
     out.flush();
     DataInputStream in = new DataInputStream(socket.getInputStream());
@@ -203,10 +195,8 @@ final class RawHttp2Connection implements AutoCloseable {
     }
   }
 
-  /**
-   * Reads and discards everything that the node sends from now on, on a background thread. Also
-   * enlarges the HTTP/2 flow-control windows, so that only TCP limits how fast the node can send.
-   */
+  /// Reads and discards everything that the node sends from now on, on a background thread. Also
+  /// enlarges the HTTP/2 flow-control windows, so that only TCP limits how fast the node can send.
   void discardInput() throws IOException {
     frame(
         SETTINGS,
@@ -226,7 +216,7 @@ final class RawHttp2Connection implements AutoCloseable {
         });
   }
 
-  /** Closes the connection with a TCP reset. */
+  /// Closes the connection with a TCP reset.
   @Override
   public void close() {
     try {

@@ -1,4 +1,4 @@
-/** The benchmark that sends hostile traffic to its own local cluster. */
+/// The benchmark that sends hostile traffic to its own local cluster.
 @NullMarked
 package io.bowline.raft.benchmarks.hostile;
 

@@ -10,11 +10,11 @@ import java.util.function.Supplier;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
-/** A {@link ClosedLoopDriver} that also records latencies. */
+/// A [ClosedLoopDriver] that also records latencies.
 public final class ClosedLoop extends ClosedLoopDriver {
   private static final long MAX_LATENCY_NANOS = TimeUnit.MINUTES.toNanos(2);
 
-  /** Has two significant digits, because hundreds of loops with three would crowd the caches. */
+  /// Has two significant digits, because hundreds of loops with three would crowd the caches.
   private final Recorder latency = new Recorder(MAX_LATENCY_NANOS, 2);
 
   private volatile boolean measuring;
@@ -34,7 +34,7 @@ public final class ClosedLoop extends ClosedLoopDriver {
     return () -> client.submit(payload);
   }
 
-  /** Starts or stops latency recording. Starting discards earlier samples. */
+  /// Starts or stops latency recording. Starting discards earlier samples.
   public void measure(boolean on) {
     if (on) {
       latency.reset();
@@ -42,7 +42,7 @@ public final class ClosedLoop extends ClosedLoopDriver {
     measuring = on;
   }
 
-  /** Returns and resets the recorded latencies, in nanoseconds. */
+  /// Returns and resets the recorded latencies, in nanoseconds.
   public Histogram latencies() {
     return latency.getIntervalHistogram();
   }

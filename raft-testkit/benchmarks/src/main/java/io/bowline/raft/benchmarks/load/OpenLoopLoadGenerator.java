@@ -12,10 +12,8 @@ import java.util.BitSet;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
-/**
- * An open-loop workload in which 16 clients write 32-byte commands. Each reply is the running
- * command count, which exposes lost or duplicated writes.
- */
+/// An open-loop workload in which 16 clients write 32-byte commands. Each reply is the running
+/// command count, which exposes lost or duplicated writes.
 public final class OpenLoopLoadGenerator implements AutoCloseable {
   private static final int CLIENTS = 16;
 
@@ -30,10 +28,8 @@ public final class OpenLoopLoadGenerator implements AutoCloseable {
       new BitSet();
   private final long countBefore;
 
-  /**
-   * Opens the clients. No other client may write from now on, because {@code stopAndVerify}
-   * compares the cluster's command count with this generator's writes.
-   */
+  /// Opens the clients. No other client may write from now on, because `stopAndVerify` compares the
+  /// cluster's command count with this generator's writes.
   public OpenLoopLoadGenerator(BenchCluster cluster, boolean standby)
       throws IOException, InterruptedException {
     this.cluster = cluster;
@@ -47,7 +43,7 @@ public final class OpenLoopLoadGenerator implements AutoCloseable {
     }
   }
 
-  /** Ramps up to the rate over the given time, to warm up the JIT, and leaves the load running. */
+  /// Ramps up to the rate over the given time, to warm up the JIT, and leaves the load running.
   public void start(int perSecond, double seconds) {
     driver.rampUp(perSecond, Duration.ofMillis((long) (seconds * 1_000)));
   }
@@ -61,17 +57,17 @@ public final class OpenLoopLoadGenerator implements AutoCloseable {
     }
   }
 
-  /** Returns the write latencies recorded since the previous call, in nanoseconds. */
+  /// Returns the write latencies recorded since the previous call, in nanoseconds.
   public Histogram takeLatencies() {
     return latency.getIntervalHistogram();
   }
 
-  /** Waits until the number of completed calls reaches the number sent so far. */
+  /// Waits until the number of completed calls reaches the number sent so far.
   public void awaitBacklog() {
     driver.awaitCalls(Duration.ZERO);
   }
 
-  /** Stops the load and checks that no call failed, was lost or was applied twice. */
+  /// Stops the load and checks that no call failed, was lost or was applied twice.
   public void stopAndVerify(PerformanceTargetChecker bounds)
       throws IOException, InterruptedException {
     driver.drain();

@@ -1,4 +1,4 @@
-/** Generators of closed-loop and open-loop client load. */
+/// Generators of closed-loop and open-loop client load.
 @NullMarked
 package io.bowline.raft.benchmarks.load;
 

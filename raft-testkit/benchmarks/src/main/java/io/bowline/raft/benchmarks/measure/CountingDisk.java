@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.LongAdder;
 
-/** A disk that counts data bytes, preallocated zero bytes and fsyncs. */
+/// A disk that counts data bytes, preallocated zero bytes and fsyncs.
 public final class CountingDisk extends ForwardingDisk {
   private static final ByteBuffer ZEROS = ByteBuffer.allocate(64 << 10).asReadOnlyBuffer();
 
@@ -21,7 +21,7 @@ public final class CountingDisk extends ForwardingDisk {
     super(disk);
   }
 
-  /** Returns the bytes written, excluding preallocation. */
+  /// Returns the bytes written, excluding preallocation.
   public long bytesWritten() {
     return bytes.sum();
   }
@@ -39,10 +39,8 @@ public final class CountingDisk extends ForwardingDisk {
     return new CountingFile(file);
   }
 
-  /**
-   * Returns whether a write only preallocates log space. Preallocation writes at most 64 KiB of
-   * zeros at a time, whereas a block of real log data is never all zeros.
-   */
+  /// Returns whether a write only preallocates log space. Preallocation writes at most 64 KiB of
+  /// zeros at a time, whereas a block of real log data is never all zeros.
   private static boolean isZeros(ByteBuffer source) {
     int length = source.remaining();
     return length <= ZEROS.capacity() && source.mismatch(ZEROS.slice(0, length)) < 0;

@@ -3,27 +3,27 @@ package io.bowline.raft.benchmarks.measure;
 import io.bowline.raft.fixtures.ProcessCluster;
 import java.io.IOException;
 
-/** Waits, while a workload runs, until the JIT compilers no longer compete with it for CPU. */
+/// Waits, while a workload runs, until the JIT compilers no longer compete with it for CPU.
 public final class JitWarmup {
   private static final double WINDOW_SECONDS = 2;
 
-  /** The compilers of all processes together count as quiet below this many busy cores. */
+  /// The compilers of all processes together count as quiet below this many busy cores.
   private static final double QUIET_CORES = 0.1;
 
-  /** A part of a workload, which takes about a second or longer. */
+  /// A part of a workload, which takes about a second or longer.
   public interface Step<E extends Exception> {
     void run() throws IOException, E;
   }
 
   private JitWarmup() {}
 
-  /** Like {@link #repeatUntilQuiet}, for a workload that runs on other threads. */
+  /// Like [#repeatUntilQuiet], for a workload that runs on other threads.
   public static void awaitQuiet(ProcessCluster servers, double maxSeconds) throws IOException {
     repeatUntilQuiet(
         servers, maxSeconds, () -> Sleeper.seconds(Math.min(maxSeconds, WINDOW_SECONDS)));
   }
 
-  /** Returns after a quiet step, or prints a warning and returns after {@code maxSeconds}. */
+  /// Returns after a quiet step, or prints a warning and returns after `maxSeconds`.
   public static <E extends Exception> void repeatUntilQuiet(
       ProcessCluster servers, double maxSeconds, Step<E> step) throws IOException, E {
     for (double left = maxSeconds; left > 0; ) {

@@ -10,7 +10,7 @@ import org.knowm.xchart.XYChart;
 import org.knowm.xchart.XYChartBuilder;
 import org.knowm.xchart.style.markers.SeriesMarkers;
 
-/** Plots metrics over time as an SVG line chart. */
+/// Plots metrics over time as an SVG line chart.
 public final class LineChart<T> {
   private final XYChart chart;
   private final List<T> samples;

@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 import javax.management.JMException;
 import javax.management.ObjectName;
 
-/** Measures the memory of this JVM. */
+/// Measures the memory of this JVM.
 public final class MemoryStats {
   public static final String TRACK_DIRECT = "-XX:NativeMemoryTracking=summary";
 
@@ -15,7 +15,7 @@ public final class MemoryStats {
 
   private MemoryStats() {}
 
-  /** Returns the bytes allocated by this JVM's live threads. */
+  /// Returns the bytes allocated by this JVM's live threads.
   public static long allocatedBytes() {
     if (ManagementFactory.getThreadMXBean() instanceof com.sun.management.ThreadMXBean threads) {
       long sum = 0;
@@ -27,16 +27,14 @@ public final class MemoryStats {
     throw new IllegalStateException("this JVM does not report allocated bytes: use HotSpot");
   }
 
-  /** Runs a full GC and returns the heap bytes still in use. */
+  /// Runs a full GC and returns the heap bytes still in use.
   public static long liveHeapBytes() {
     System.gc();
     return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
   }
 
-  /**
-   * Returns direct memory in use, including Netty allocations that bypass the JDK's counter.
-   * Requires {@link #TRACK_DIRECT}.
-   */
+  /// Returns direct memory in use, including Netty allocations that bypass the JDK's counter.
+  /// Requires [#TRACK_DIRECT].
   public static long directBytes() {
     try {
       Object summary =

@@ -3,7 +3,7 @@ package io.bowline.raft.benchmarks.measure;
 import java.util.Collection;
 import java.util.Locale;
 
-/** Checks measurements against their targets and prints each verdict. */
+/// Checks measurements against their targets and prints each verdict.
 public final class PerformanceTargetChecker {
   private boolean missed;
 
@@ -20,12 +20,12 @@ public final class PerformanceTargetChecker {
     missed |= !met;
   }
 
-  /** Returns 1 if any target was missed, otherwise 0. */
+  /// Returns 1 if any target was missed, otherwise 0.
   public int exitCode() {
     return missed ? 1 : 0;
   }
 
-  /** Returns the median, taking the upper middle value for an even count. */
+  /// Returns the median, taking the upper middle value for an even count.
   public static double median(Collection<? extends Number> values) {
     return values.stream().mapToDouble(Number::doubleValue).sorted().toArray()[values.size() / 2];
   }

@@ -8,16 +8,14 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Locale;
 
-/**
- * The work done by all servers of a cluster. Counts per operation vary much less than throughput on
- * a shared machine.
- *
- * @param cpuMicros CPU time, excluding JIT compilation
- * @param compilerMicros CPU time of the JIT compilers
- * @param messages gRPC messages among the servers, and between them and their clients
- * @param diskBytes bytes written, including log preallocation
- * @param allocatedBytes heap bytes allocated
- */
+/// The work done by all servers of a cluster. Counts per operation vary much less than throughput
+/// on a shared machine.
+///
+/// @param cpuMicros CPU time, excluding JIT compilation
+/// @param compilerMicros CPU time of the JIT compilers
+/// @param messages gRPC messages among the servers, and between them and their clients
+/// @param diskBytes bytes written, including log preallocation
+/// @param allocatedBytes heap bytes allocated
 public record ResourceCounts(
     double cpuMicros,
     double compilerMicros,
@@ -28,7 +26,7 @@ public record ResourceCounts(
     double allocatedBytes) {
   public static final ResourceCounts ZERO = new ResourceCounts(0, 0, 0, 0, 0, 0, 0);
 
-  /** The control command that a server answers with {@link #report}. */
+  /// The control command that a server answers with [#report].
   public static final String COMMAND = "counts";
 
   public static final String HEADER =
@@ -37,7 +35,7 @@ public record ResourceCounts(
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  /** Returns the totals since the servers started. */
+  /// Returns the totals since the servers started.
   public static ResourceCounts of(ProcessCluster servers) throws IOException {
     double cpuSeconds = 0;
     double compilerSeconds = 0;
@@ -76,7 +74,7 @@ public record ResourceCounts(
             new IOException("a server did not report its counts: see " + servers.log(number)));
   }
 
-  /** Formats the counts that only the server's own process can read. */
+  /// Formats the counts that only the server's own process can read.
   public static String report(CountingDisk disk) {
     return String.format(
         Locale.ROOT,
@@ -87,10 +85,8 @@ public record ResourceCounts(
         MemoryStats.allocatedBytes());
   }
 
-  /**
-   * Counts the messages in both directions on the open connections that this process accepted. The
-   * sum over all servers therefore includes each message once.
-   */
+  /// Counts the messages in both directions on the open connections that this process accepted. The
+  /// sum over all servers therefore includes each message once.
   private static long grpcMessages() {
     InternalChannelz channelz = InternalChannelz.instance();
     int pageSize = 1_024;
@@ -111,7 +107,7 @@ public record ResourceCounts(
     return messages;
   }
 
-  /** Returns the increase since {@code before}, divided by the number of operations. */
+  /// Returns the increase since `before`, divided by the number of operations.
   public ResourceCounts perOperationSince(ResourceCounts before, long operations) {
     double count = Math.max(1, operations);
     return new ResourceCounts(
@@ -124,7 +120,7 @@ public record ResourceCounts(
         (allocatedBytes - before.allocatedBytes) / count);
   }
 
-  /** Formats a row for the table that starts with {@link #HEADER}. */
+  /// Formats a row for the table that starts with [#HEADER].
   public String markdown(String workload) {
     return String.format(
         Locale.ROOT,

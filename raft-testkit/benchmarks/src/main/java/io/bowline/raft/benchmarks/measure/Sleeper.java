@@ -2,7 +2,7 @@ package io.bowline.raft.benchmarks.measure;
 
 import java.util.concurrent.locks.LockSupport;
 
-/** Sleeps for the full duration, even after an early wake-up. */
+/// Sleeps for the full duration, even after an early wake-up.
 public final class Sleeper {
   private Sleeper() {}
 

@@ -11,9 +11,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Reads process and file system statistics on Linux. */
+/// Reads process and file system statistics on Linux.
 public final class SystemStats {
-  /** A flag for measured JVMs, because a compiler thread's CPU time is lost when it exits. */
+  /// A flag for measured JVMs, because a compiler thread's CPU time is lost when it exits.
   public static final String KEEP_COMPILER_THREADS = "-XX:-UseDynamicNumberOfCompilerThreads";
 
   // /proc reports CPU time in ticks of USER_HZ, which is 100 per second on Linux.
@@ -23,12 +23,12 @@ public final class SystemStats {
 
   private SystemStats() {}
 
-  /** Returns the CPU seconds, user plus system, that the process has used so far. */
+  /// Returns the CPU seconds, user plus system, that the process has used so far.
   public static double cpuSeconds(long pid) throws IOException {
     return seconds(Files.readString(Path.of("/proc/" + pid + "/stat")));
   }
 
-  /** Returns the CPU seconds used by a JVM's JIT compiler threads. */
+  /// Returns the CPU seconds used by a JVM's JIT compiler threads.
   public static double compilerSeconds(long pid) throws IOException {
     double sum = 0;
     try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid + "/task"))) {
@@ -40,7 +40,7 @@ public final class SystemStats {
     return sum;
   }
 
-  /** Returns the voluntary and involuntary context switches of the process's live threads. */
+  /// Returns the voluntary and involuntary context switches of the process's live threads.
   static long contextSwitches(long pid) throws IOException {
     try (Stream<Path> threads = Files.list(Path.of("/proc/" + pid + "/task"))) {
       return threads
@@ -66,21 +66,19 @@ public final class SystemStats {
     return (Long.parseLong(fields.get(11)) + Long.parseLong(fields.get(12))) / TICKS_PER_SECOND;
   }
 
-  /** Returns the size of a file tree. Files deleted concurrently count as empty. */
+  /// Returns the size of a file tree. Files deleted concurrently count as empty.
   public static long bytes(File file) {
     File[] inside = file.listFiles();
     return inside == null ? file.length() : Stream.of(inside).mapToLong(SystemStats::bytes).sum();
   }
 
-  /** Returns the bytes that a process has written to storage so far. */
+  /// Returns the bytes that a process has written to storage so far.
   public static long writtenBytes(long pid) throws IOException {
     return sumOfIoCounters(pid, "write_bytes:");
   }
 
-  /**
-   * Returns a process's system calls of the {@code read} and {@code write} families so far. Linux
-   * keeps no such count of others, such as {@code recv}, {@code send} and {@code futex}.
-   */
+  /// Returns a process's system calls of the `read` and `write` families so far. Linux keeps no
+  /// such count of others, such as `recv`, `send` and `futex`.
   public static long readAndWriteCalls(long pid) throws IOException {
     return sumOfIoCounters(pid, "sysc");
   }
@@ -92,12 +90,10 @@ public final class SystemStats {
         .sum();
   }
 
-  /**
-   * Describes the file system that holds the directory, for the benchmark report.
-   *
-   * @throws IOException if the file system is in memory, where fsync does nothing and the results
-   *     would be meaningless
-   */
+  /// Describes the file system that holds the directory, for the benchmark report.
+  ///
+  /// @throws IOException if the file system is in memory, where fsync does nothing and the results
+  ///   would be meaningless
   public static String fileSystem(Path directory) throws IOException {
     FileStore store = Files.getFileStore(directory);
     if (MEMORY_ONLY.contains(store.type())) {
@@ -110,7 +106,7 @@ public final class SystemStats {
     return store.type() + " on " + store.name();
   }
 
-  /** Counts this process's TCP connections to the ports of the given addresses. */
+  /// Counts this process's TCP connections to the ports of the given addresses.
   public static long connectionsTo(List<String> addresses) throws IOException {
     Set<String> own = new HashSet<>();
     try (Stream<Path> descriptors = Files.list(Path.of("/proc/self/fd"))) {
@@ -141,7 +137,7 @@ public final class SystemStats {
     }
   }
 
-  /** Returns the number of file descriptors that the process has open. */
+  /// Returns the number of file descriptors that the process has open.
   public static int descriptors(long pid) {
     String[] all = new File("/proc/" + pid + "/fd").list();
     return all == null ? 0 : all.length;

@@ -1,4 +1,4 @@
-/** Instruments that measure processes and disks, and that check and chart the results. */
+/// Instruments that measure processes and disks, and that check and chart the results.
 @NullMarked
 package io.bowline.raft.benchmarks.measure;
 

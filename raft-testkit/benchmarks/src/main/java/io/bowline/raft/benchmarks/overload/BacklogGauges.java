@@ -3,7 +3,7 @@ package io.bowline.raft.benchmarks.overload;
 import io.bowline.raft.RaftMetrics;
 import io.bowline.raft.model.NodeId;
 
-/** A metrics sink that keeps only the count and size of a node's pending proposals. */
+/// A metrics sink that keeps only the count and size of a node's pending proposals.
 final class BacklogGauges implements RaftMetrics.Sink {
   private volatile long bytes;
   private volatile long proposals;

@@ -31,15 +31,13 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Measures a node's memory use when one component can handle only a tenth of the offered load. */
+/// Measures a node's memory use when one component can handle only a tenth of the offered load.
 @Command(
     name = "overload",
     description = "Overloads one component of a node tenfold and charts heap use and queued bytes.")
 public final class OverloadBenchmark extends Benchmark {
-  /**
-   * The component to slow down. {@code READER} is the application's callback that receives the
-   * outcome of each proposal.
-   */
+  /// The component to slow down. `READER` is the application's callback that receives the outcome
+  /// of each proposal.
   enum Bottleneck {
     APPLY,
     DISK,
@@ -124,10 +122,8 @@ public final class OverloadBenchmark extends Benchmark {
         .bootstrap(Membership.of(Member.voter(NodeId.of("n1"), address)));
   }
 
-  /**
-   * Returns the node's configuration. When the disk is slowed down, the election timeout is raised,
-   * because a leader steps down if a disk write takes longer than that timeout.
-   */
+  /// Returns the node's configuration. When the disk is slowed down, the election timeout is
+  /// raised, because a leader steps down if a disk write takes longer than that timeout.
   private RaftConfig config() {
     RaftConfig.Builder defaults = RaftConfig.builder();
     return slow == Bottleneck.DISK
@@ -139,7 +135,7 @@ public final class OverloadBenchmark extends Benchmark {
     return 1_000_000_000L / capacity;
   }
 
-  /** Proposes at a fixed rate, without waiting for outcomes or retrying refused calls. */
+  /// Proposes at a fixed rate, without waiting for outcomes or retrying refused calls.
   private List<OverloadSample> load(Runnable call, BacklogGauges waiting) {
     List<OverloadSample> samples = new ArrayList<>();
     long begun = System.nanoTime();

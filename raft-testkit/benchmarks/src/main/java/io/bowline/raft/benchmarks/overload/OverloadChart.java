@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 
-/** Charts memory use and call outcomes for {@link OverloadBenchmark}. */
+/// Charts memory use and call outcomes for [OverloadBenchmark].
 final class OverloadChart {
   private OverloadChart() {}
 

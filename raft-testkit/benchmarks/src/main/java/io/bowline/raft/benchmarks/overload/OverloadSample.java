@@ -2,12 +2,10 @@ package io.bowline.raft.benchmarks.overload;
 
 import java.util.Locale;
 
-/**
- * Metrics for one second of overload.
- *
- * @param heapBytes heap in use after the latest GC
- * @param waitingBytes size of the admitted calls that are still pending
- */
+/// Metrics for one second of overload.
+///
+/// @param heapBytes heap in use after the latest GC
+/// @param waitingBytes size of the admitted calls that are still pending
 record OverloadSample(
     double seconds,
     long heapBytes,

@@ -4,7 +4,7 @@ import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.StateMachine;
 import java.util.concurrent.locks.LockSupport;
 
-/** A state machine that counts commands and sleeps for a fixed time on each. */
+/// A state machine that counts commands and sleeps for a fixed time on each.
 final class SlowCommandCounter implements StateMachine<byte[], Long> {
   private final long nanosEach;
   private long count;

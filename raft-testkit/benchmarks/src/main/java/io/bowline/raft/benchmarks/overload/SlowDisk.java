@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.locks.LockSupport;
 
-/** A disk that delays each fsync to limit throughput to a given number of bytes per second. */
+/// A disk that delays each fsync to limit throughput to a given number of bytes per second.
 final class SlowDisk extends ForwardingDisk {
   private final long bytesPerSecond;
 

@@ -1,4 +1,4 @@
-/** The benchmark that offers a node ten times its capacity. */
+/// The benchmark that offers a node ten times its capacity.
 @NullMarked
 package io.bowline.raft.benchmarks.overload;
 

@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Measures how long clients wait after the leader's process is killed. */
+/// Measures how long clients wait after the leader's process is killed.
 @Command(
     name = "kills",
     mixinStandardHelpOptions = true,
@@ -23,13 +23,11 @@ import picocli.CommandLine.Option;
 public final class LeaderKillBenchmark implements Callable<Integer> {
   private static final long MEDIAN_MILLIS = 150;
 
-  /** The longest acceptable gap between acknowledgements after a kill: two election timeouts. */
+  /// The longest acceptable gap between acknowledgements after a kill: two election timeouts.
   private static final long WORST_MILLIS = 2_000;
 
-  /**
-   * How long measurement continues after a failover, so that stalls just after the election count
-   * as part of the outage.
-   */
+  /// How long measurement continues after a failover, so that stalls just after the election count
+  /// as part of the outage.
   private static final double SETTLE_SECONDS = 0.5;
 
   @Mixin RestartBenchmarkSupport restarts = new RestartBenchmarkSupport();

@@ -42,7 +42,7 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Compares the recovery speed of a node with a long log to raw disk and CRC32C throughput. */
+/// Compares the recovery speed of a node with a long log to raw disk and CRC32C throughput.
 @Command(
     name = "restart",
     description = "Fills a node's log, then compares recovery speed with raw disk reads.")
@@ -67,21 +67,17 @@ public final class RecoveryBenchmark extends Benchmark {
       description = "Do not drop the whole machine's page cache, so reads may come from memory.")
   boolean keepPageCache;
 
-  /**
-   * The buffer for measuring raw disk reads. Like the node's own read buffers, it is allocated
-   * before the benchmark drops the OS page cache. Dropping the cache fragments free memory, and
-   * reads into a buffer allocated afterwards are up to three times slower.
-   */
+  /// The buffer for measuring raw disk reads. Like the node's own read buffers, it is allocated
+  /// before the benchmark drops the OS page cache. Dropping the cache fragments free memory, and
+  /// reads into a buffer allocated afterwards are up to three times slower.
   private final ByteBuffer largeChunk =
       ByteBuffer.allocateDirect(LARGE_CHUNK + PAGE).alignedSlice(PAGE).slice(0, LARGE_CHUNK);
 
-  /**
-   * Throughput in one round, in MiB/s.
-   *
-   * @param disk sequential read of the log files
-   * @param recovered measured until the node is open
-   * @param applied measured until all entries are applied, including the election
-   */
+  /// Throughput in one round, in MiB/s.
+  ///
+  /// @param disk sequential read of the log files
+  /// @param recovered measured until the node is open
+  /// @param applied measured until all entries are applied, including the election
   private record Round(double disk, double recovered, double applied) {}
 
   @Override
@@ -209,10 +205,8 @@ public final class RecoveryBenchmark extends Benchmark {
     return (System.nanoTime() - begin) / 1e9;
   }
 
-  /**
-   * Drops the page cache. Returns false if the user or the OS forbids that, in which case reads may
-   * come from memory.
-   */
+  /// Drops the page cache. Returns false if the user or the OS forbids that, in which case reads
+  /// may come from memory.
   private boolean dropCaches() {
     if (keepPageCache) {
       return false;
@@ -239,10 +233,8 @@ public final class RecoveryBenchmark extends Benchmark {
     }
   }
 
-  /**
-   * Reads the log files in three ways and returns the best speed in MiB/s: with buffered I/O, with
-   * direct I/O, and with the node's recovery scan without verifying checksums.
-   */
+  /// Reads the log files in three ways and returns the best speed in MiB/s: with buffered I/O, with
+  /// direct I/O, and with the node's recovery scan without verifying checksums.
   private double diskSpeed() throws IOException {
     dropCaches();
     double cached = readSeconds(StandardOpenOption.READ);
@@ -253,7 +245,7 @@ public final class RecoveryBenchmark extends Benchmark {
     return logMebibytes() / Math.min(scanned, Math.min(cached, direct));
   }
 
-  /** Uses reflection, because javac's warning about this class cannot be suppressed. */
+  /// Uses reflection, because javac's warning about this class cannot be suppressed.
   private static OpenOption directOption() {
     try {
       return (OpenOption)
@@ -290,7 +282,7 @@ public final class RecoveryBenchmark extends Benchmark {
     return secondsSince(begin);
   }
 
-  /** Times CRC32C over as many in-memory bytes as the log holds. */
+  /// Times CRC32C over as many in-memory bytes as the log holds.
   private double checksumSeconds() throws IOException {
     CRC32C crc = new CRC32C();
     byte[] chunk = new byte[CHUNK];

@@ -14,14 +14,12 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Options and steps shared by the benchmarks that restart nodes under load. */
+/// Options and steps shared by the benchmarks that restart nodes under load.
 final class RestartBenchmarkSupport {
-  /**
-   * JVM flags that keep the servers' JVM effects out of the measurement. The C2 compiler is off,
-   * because it occupies two CPUs for a minute after each start. The heap is pre-touched to avoid
-   * page faults during GC. Huge pages let peers notice a killed server sooner: the kernel resets a
-   * dead process's connections only after freeing its memory, and huge pages are freed faster.
-   */
+  /// JVM flags that keep the servers' JVM effects out of the measurement. The C2 compiler is off,
+  /// because it occupies two CPUs for a minute after each start. The heap is pre-touched to avoid
+  /// page faults during GC. Huge pages let peers notice a killed server sooner: the kernel resets a
+  /// dead process's connections only after freeing its memory, and huge pages are freed faster.
   private static final String FLAGS =
       "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xms384m -Xmx384m -Xmn16m -XX:+AlwaysPreTouch -XX:+UseTransparentHugePages -XX:MetaspaceSize=256m -Dbowline.log=INFO";
 
@@ -87,9 +85,7 @@ final class RestartBenchmarkSupport {
     return new BenchCluster(directory, 3, flags);
   }
 
-  /**
-   * Prepares to stop the node. Takes a snapshot so that restart time does not grow with the log.
-   */
+  /// Prepares to stop the node. Takes a snapshot so that restart time does not grow with the log.
   void prepare(BenchCluster cluster, OpenLoopLoadGenerator load, int node) throws IOException {
     cluster.ask(node, "snapshot");
     Sleeper.seconds(pauseSeconds);
@@ -97,13 +93,11 @@ final class RestartBenchmarkSupport {
     load.driver.gaps.getAndReset();
   }
 
-  /**
-   * The longest times, in milliseconds, in which clients received no acknowledgement while a
-   * restarting node competed with the others for this machine's CPUs.
-   *
-   * @param starting until the node has opened the group
-   * @param catchingUp from then until it has caught up with the leader
-   */
+  /// The longest times, in milliseconds, in which clients received no acknowledgement while a
+  /// restarting node competed with the others for this machine's CPUs.
+  ///
+  /// @param starting until the node has opened the group
+  /// @param catchingUp from then until it has caught up with the leader
   record StartupGaps(long starting, long catchingUp) {}
 
   static StartupGaps restartNode(BenchCluster cluster, OpenLoopLoadGenerator load, int node)

@@ -12,14 +12,14 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Measures how long clients wait during a graceful rolling restart. */
+/// Measures how long clients wait during a graceful rolling restart.
 @Command(
     name = "rolling",
     mixinStandardHelpOptions = true,
     showDefaultValues = true,
     description = "Restarts each node with SIGTERM under a constant-rate load.")
 public final class RollingRestartBenchmark implements Callable<Integer> {
-  /** The longest acceptable gap between acknowledgements: under a tenth of an election timeout. */
+  /// The longest acceptable gap between acknowledgements: under a tenth of an election timeout.
   private static final long GAP_MILLIS = 99;
 
   private static final long EXIT_SECONDS = 30;

@@ -1,4 +1,4 @@
-/** Benchmarks of failover, rolling restarts and log recovery. */
+/// Benchmarks of failover, rolling restarts and log recovery.
 @NullMarked
 package io.bowline.raft.benchmarks.restart;
 

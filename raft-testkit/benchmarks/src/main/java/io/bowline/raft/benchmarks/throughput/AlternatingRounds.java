@@ -8,9 +8,9 @@ import java.util.Collections;
 import java.util.List;
 import picocli.CommandLine.Option;
 
-/** The options and the schedule of a benchmark that compares workloads on one cluster. */
+/// The options and the schedule of a benchmark that compares workloads on one cluster.
 final class AlternatingRounds {
-  /** Adds one window to a series. */
+  /// Adds one window to a series.
   interface Measurement {
     void run(MeasurementSeries series, double seconds) throws IOException, InterruptedException;
   }
@@ -27,7 +27,7 @@ final class AlternatingRounds {
       description = "Maximum seconds to wait for the JIT compilers.")
   double prewarm;
 
-  /** Discards rounds until the JIT compilers are quiet, then measures, and prints the medians. */
+  /// Discards rounds until the JIT compilers are quiet, then measures, and prints the medians.
   void run(BenchCluster cluster, List<MeasurementSeries> table, Measurement measurement)
       throws IOException, InterruptedException {
     List<MeasurementSeries> order = new ArrayList<>(table);

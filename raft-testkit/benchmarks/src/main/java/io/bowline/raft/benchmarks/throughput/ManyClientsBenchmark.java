@@ -24,7 +24,7 @@ import org.HdrHistogram.Recorder;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** Checks that thousands of clients in one process need only a few threads and connections. */
+/// Checks that thousands of clients in one process need only a few threads and connections.
 @Command(
     name = "clients",
     description = "Opens thousands of clients in this process, each writing periodically.")

@@ -17,7 +17,7 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
 
-/** Repeated measurements of one workload, interleaved with those of other workloads. */
+/// Repeated measurements of one workload, interleaved with those of other workloads.
 final class MeasurementSeries {
   static final String HEADER =
       "| call | outstanding | op/s | p50 ms | p99 ms | servers' CPU us/op | JIT us/op "
@@ -26,10 +26,10 @@ final class MeasurementSeries {
   private static final double LEAD_IN_SECONDS = 0.1;
   private static final double DRAIN_SECONDS = 15;
 
-  /** Makes one call of one client. */
+  /// Makes one call of one client.
   interface Call extends Supplier<CompletableFuture<Outcome<Long>>> {}
 
-  /** One measurement. */
+  /// One measurement.
   record Window(double perSecond, double p50Micros, double p99Micros, ResourceCounts perCall) {
     double cpuMicros() {
       return perCall.cpuMicros();
@@ -41,14 +41,14 @@ final class MeasurementSeries {
   private final List<Call> clients;
   private final List<Window> windows = new ArrayList<>();
 
-  /** Creates a series in which each client keeps {@code outstanding} calls in flight. */
+  /// Creates a series in which each client keeps `outstanding` calls in flight.
   MeasurementSeries(String name, int outstanding, List<Call> clients) {
     this.name = name;
     this.outstanding = outstanding;
     this.clients = clients;
   }
 
-  /** Runs the workload for the given time and records the result as one measurement. */
+  /// Runs the workload for the given time and records the result as one measurement.
   void measure(BenchCluster cluster, double seconds) throws IOException {
     List<ClosedLoop> loops = clients.stream().map(ClosedLoop::new).toList();
     ResourceCounts before = ResourceCounts.of(cluster.nodes);
@@ -81,16 +81,14 @@ final class MeasurementSeries {
             ResourceCounts.of(cluster.nodes).perOperationSince(before, calls)));
   }
 
-  /** Discards the measurements taken during warm-up. */
+  /// Discards the measurements taken during warm-up.
   void clear() {
     windows.clear();
   }
 
-  /**
-   * Divides each measurement of this series by the one that {@code other} took in the same round,
-   * and returns the median ratio. Comparing measurements taken close together cancels out drift in
-   * the machine's speed.
-   */
+  /// Divides each measurement of this series by the one that `other` took in the same round, and
+  /// returns the median ratio. Comparing measurements taken close together cancels out drift in the
+  /// machine's speed.
   double ratioTo(MeasurementSeries other, ToDoubleFunction<Window> metric) {
     return PerformanceTargetChecker.median(
         IntStream.range(0, windows.size())
@@ -100,7 +98,7 @@ final class MeasurementSeries {
             .toList());
   }
 
-  /** Formats the medians as a table row. */
+  /// Formats the medians as a table row.
   String row() {
     return String.format(
         Locale.ROOT,

@@ -20,7 +20,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Compares the cost of each read mode and of writes, in a group with leases. */
+/// Compares the cost of each read mode and of writes, in a group with leases.
 @Command(
     name = "reads",
     description = "Measures writes and each read mode in short, alternating windows.")

@@ -28,7 +28,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
-/** Measures what idle watchers cost, and how soon a watcher learns of a write. */
+/// Measures what idle watchers cost, and how soon a watcher learns of a write.
 @Command(
     name = "watchers",
     description = "Measures the heap and write throughput with idle watchers, and a watch's delay.")
@@ -83,7 +83,7 @@ public final class WatcherBenchmark extends Benchmark {
     return String.format(Locale.ROOT, "services/%05d/%s", number, suffix);
   }
 
-  /** A client whose watches are all registered, each with its own topic. */
+  /// A client whose watches are all registered, each with its own topic.
   private final class IdleWatchers implements AutoCloseable {
     final RaftClient<byte[], Long> client;
     private final List<CompletableFuture<Outcome<Long>>> watches = new ArrayList<>();
@@ -104,7 +104,7 @@ public final class WatcherBenchmark extends Benchmark {
       awaitEarlierReads();
     }
 
-    /** A node answers linearizable reads in order. */
+    /// A node answers linearizable reads in order.
     void awaitEarlierReads() throws InterruptedException {
       client.readAndWait(IS_LAST, "").orElseThrow();
     }
@@ -166,7 +166,7 @@ public final class WatcherBenchmark extends Benchmark {
     return with.ratioTo(without, MeasurementSeries.Window::perSecond);
   }
 
-  /** One client writes, and another watches and reads. The first half of the samples warm up. */
+  /// One client writes, and another watches and reads. The first half of the samples warm up.
   private double delayRatio(BenchCluster cluster, GrpcClientTransport transport)
       throws InterruptedException {
     List<Long> delays = new ArrayList<>();

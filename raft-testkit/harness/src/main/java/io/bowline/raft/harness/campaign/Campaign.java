@@ -16,10 +16,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs one simulation per seed until the seed range is exhausted, the time limit expires or a check
- * fails. Runs share no state, so running them on several threads does not affect their results.
- */
+/// Runs one simulation per seed until the seed range is exhausted, the time limit expires or a
+/// check fails. Runs share no state, so running them on several threads does not affect their
+/// results.
 public final class Campaign {
   private static final long PROGRESS_INTERVAL_NANOS = 200_000_000L;
 
@@ -38,15 +37,13 @@ public final class Campaign {
     this.next = settings.first;
   }
 
-  /**
-   * Returns a builder with all faults enabled, random cluster sizes and one worker. The caller
-   * chooses the seeds.
-   */
+  /// Returns a builder with all faults enabled, random cluster sizes and one worker. The caller
+  /// chooses the seeds.
   public static Builder builder() {
     return new Builder();
   }
 
-  /** Collects the settings of a campaign. */
+  /// Collects the settings of a campaign.
   public static final class Builder {
     private long first;
     private long last;
@@ -63,17 +60,15 @@ public final class Campaign {
 
     private Builder() {}
 
-    /** Replaces the simulator, so that a test can make chosen seeds fail. */
+    /// Replaces the simulator, so that a test can make chosen seeds fail.
     Builder runner(Function<RunPlan, RunReport> replacement) {
       runner = replacement;
       return this;
     }
 
-    /**
-     * Sets the inclusive range of seeds to run.
-     *
-     * @throws IllegalArgumentException if the range is empty
-     */
+    /// Sets the inclusive range of seeds to run.
+    ///
+    /// @throws IllegalArgumentException if the range is empty
     public Builder seeds(long from, long to) {
       if (to < from) {
         throw new IllegalArgumentException("the seed range " + from + ".." + to + " is empty");
@@ -84,10 +79,8 @@ public final class Campaign {
       return this;
     }
 
-    /**
-     * Runs consecutive seeds starting at {@code from}. No new run starts after the given wall-clock
-     * time.
-     */
+    /// Runs consecutive seeds starting at `from`. No new run starts after the given wall-clock
+    /// time.
     public Builder during(long from, Duration atMost) {
       first = from;
       last = Long.MAX_VALUE;
@@ -95,19 +88,19 @@ public final class Campaign {
       return this;
     }
 
-    /** Sets the categories of fault to inject. By default, all are enabled. */
+    /// Sets the categories of fault to inject. By default, all are enabled.
     public Builder areas(Set<FaultArea> enabledAreas) {
       areas = EnumSet.copyOf(enabledAreas);
       return this;
     }
 
-    /** Sets the number of voters, 1 to 7. By default, each seed chooses it. */
+    /// Sets the number of voters, 1 to 7. By default, each seed chooses it.
     public Builder nodes(int count) {
       nodes = count;
       return this;
     }
 
-    /** Sets the number of parallel runs, at least 1. The default is 1. */
+    /// Sets the number of parallel runs, at least 1. The default is 1.
     public Builder workers(int count) {
       if (count < 1) {
         throw new IllegalArgumentException("a campaign needs at least one worker, not " + count);
@@ -116,27 +109,23 @@ public final class Campaign {
       return this;
     }
 
-    /**
-     * Sets a progress listener. Worker threads call it a few times per second, never concurrently.
-     */
+    /// Sets a progress listener. Worker threads call it a few times per second, never concurrently.
     public Builder progress(Consumer<CampaignProgress> listener) {
       progress = listener;
       return this;
     }
 
-    /**
-     * Makes the campaign go on after a failure. The report still holds only the failure with the
-     * lowest seed.
-     *
-     * @param listener receives every failure; worker threads call it, never concurrently
-     * @return this builder
-     */
+    /// Makes the campaign go on after a failure. The report still holds only the failure with the
+    /// lowest seed.
+    ///
+    /// @param listener receives every failure; worker threads call it, never concurrently
+    /// @return this builder
     public Builder keepGoing(Consumer<CampaignFailure> listener) {
       failures = listener;
       return this;
     }
 
-    /** Runs the campaign, blocks until it ends, and returns a report that includes any failure. */
+    /// Runs the campaign, blocks until it ends, and returns a report that includes any failure.
     public CampaignReport run() {
       return new Campaign(this).run();
     }
@@ -184,9 +173,7 @@ public final class Campaign {
     }
   }
 
-  /**
-   * Returns the next seed, or null if none is left, the time is up or a failure ends the campaign.
-   */
+  /// Returns the next seed, or null if none is left, the time is up or a failure ends the campaign.
   private synchronized @Nullable Long nextSeed() {
     Duration time = settings.time;
     boolean timeIsUp = time != null && elapsed() >= time.toNanos();
@@ -194,10 +181,8 @@ public final class Campaign {
     return stops || timeIsUp || next > settings.last ? null : Long.valueOf(next++);
   }
 
-  /**
-   * Records a finished run. If several parallel runs fail, keeps the failure with the lowest seed,
-   * so that the result is the same as with a single worker.
-   */
+  /// Records a finished run. If several parallel runs fail, keeps the failure with the lowest seed,
+  /// so that the result is the same as with a single worker.
   private synchronized void recordResult(
       @Nullable RunReport report, @Nullable CampaignFailure found) {
     if (report != null) {

@@ -8,9 +8,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Accumulates run results, independently of their order. Guarded by the {@link Campaign}'s monitor.
- */
+/// Accumulates run results, independently of their order. Guarded by the [Campaign]'s monitor.
 final class CampaignTotals {
   private final long first;
   private final SortedMap<String, Long> faults = new TreeMap<>();
@@ -23,10 +21,8 @@ final class CampaignTotals {
   private long faultCount;
   private long hash;
 
-  /**
-   * Creates empty totals. Each rare event in {@code required} starts with a count of zero, so that
-   * it appears in the report even if no run reaches it.
-   */
+  /// Creates empty totals. Each rare event in `required` starts with a count of zero, so that it
+  /// appears in the report even if no run reaches it.
   CampaignTotals(long first, Set<String> required) {
     required.forEach(name -> coverage.put(name, 0L));
     this.first = first;

@@ -4,17 +4,13 @@ import io.bowline.raft.testkit.report.ReportLines;
 import io.bowline.raft.testkit.shrink.CampaignFailure;
 import java.util.Locale;
 
-/**
- * Generates a regression test from a failure. The test embeds the fault schedule, because any
- * change in the use of random numbers changes the faults that a seed generates.
- */
+/// Generates a regression test from a failure. The test embeds the fault schedule, because any
+/// change in the use of random numbers changes the faults that a seed generates.
 public final class Regression {
   private Regression() {}
 
-  /**
-   * Returns the source of a JUnit test method that replays the plan and asserts that all checks
-   * pass.
-   */
+  /// Returns the source of a JUnit test method that replays the plan and asserts that all checks
+  /// pass.
   public static String testMethod(CampaignFailure failure) {
     StringBuilder text = new StringBuilder();
     text.append("  @Test\n  void ").append(name(failure)).append("() {\n");
@@ -26,10 +22,8 @@ public final class Regression {
     return text.toString();
   }
 
-  /**
-   * Derives the test method's name from the failed check: {@code ELECTION_SAFETY} becomes {@code
-   * electionSafetyHolds}.
-   */
+  /// Derives the test method's name from the failed check: `ELECTION_SAFETY` becomes
+  /// `electionSafetyHolds`.
   private static String name(CampaignFailure failure) {
     StringBuilder name = new StringBuilder();
     for (String word : failure.check().toLowerCase(Locale.ROOT).split("_", -1)) {

@@ -24,9 +24,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/**
- * Determines the coverage points (rare events) that a campaign must reach. See docs/development.md.
- */
+/// Determines the coverage points (rare events) that a campaign must reach. See
+/// docs/development.md.
 final class RequiredCoverage {
   private static final List<Mark> ALL =
       Stream.<Mark[]>of(
@@ -52,11 +51,9 @@ final class RequiredCoverage {
 
   private RequiredCoverage() {}
 
-  /**
-   * Returns the names of the rare events that 2,000 or more runs of this plan must provoke at least
-   * once. An event is required only if the fault categories that cause it are enabled. None is
-   * required if the plan has a fixed fault schedule or fewer than three nodes.
-   */
+  /// Returns the names of the rare events that 2,000 or more runs of this plan must provoke at
+  /// least once. An event is required only if the fault categories that cause it are enabled. None
+  /// is required if the plan has a fixed fault schedule or fewer than three nodes.
   static SortedSet<String> of(RunPlan plan) {
     SortedSet<String> names = new TreeSet<>();
     boolean small = plan.nodes() == 1 || plan.nodes() == 2;

@@ -10,21 +10,19 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Parses a catalogue of seeded bugs from the {@code *.bugs} files in a directory. A prefix gives
- * the type of each line:
- *
- * <pre>
- * # a comment
- * = ID title
- * breaks  the violated rule
- * checks  NAMES of the checks that may detect the bug
- * seeds   which seeds to try; before the first bug, it sets the default for the whole file
- * file    the file that the next edit changes
- * -lines to replace, which together must occur exactly once
- * +replacement lines
- * </pre>
- */
+/// Parses a catalogue of seeded bugs from the `*.bugs` files in a directory. A prefix gives the
+/// type of each line:
+///
+/// ```
+/// # a comment
+/// = ID title
+/// breaks  the violated rule
+/// checks  NAMES of the checks that may detect the bug
+/// seeds   which seeds to try; before the first bug, it sets the default for the whole file
+/// file    the file that the next edit changes
+/// -lines to replace, which together must occur exactly once
+/// +replacement lines
+/// ```
 public final class SeededBugs {
   private final Path file;
   private final List<SeededBug> bugs = new ArrayList<>();
@@ -43,14 +41,12 @@ public final class SeededBugs {
     this.file = file;
   }
 
-  /**
-   * Reads all seeded bugs in a directory.
-   *
-   * @param folder the directory of the {@code *.bugs} files
-   * @return the bugs, ordered by file name and then by position
-   * @throws SeededBugException if a bug is malformed or an ID is duplicated
-   * @throws IOException if the directory cannot be read
-   */
+  /// Reads all seeded bugs in a directory.
+  ///
+  /// @param folder the directory of the `*.bugs` files
+  /// @return the bugs, ordered by file name and then by position
+  /// @throws SeededBugException if a bug is malformed or an ID is duplicated
+  /// @throws IOException if the directory cannot be read
   public static List<SeededBug> read(Path folder) throws IOException {
     List<Path> files;
     try (Stream<Path> all = Files.list(folder)) {

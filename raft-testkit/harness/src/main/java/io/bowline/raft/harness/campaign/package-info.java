@@ -1,4 +1,4 @@
-/** Runs many seeds in parallel, and compiles seeded bugs. Start with {@code Campaign}. */
+/// Runs many seeds in parallel, and compiles seeded bugs. Start with `Campaign`.
 @NullMarked
 package io.bowline.raft.harness.campaign;
 

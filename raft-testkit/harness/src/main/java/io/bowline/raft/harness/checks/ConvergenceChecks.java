@@ -14,21 +14,17 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 
-/**
- * Checks a healed cluster under autopilot.
- *
- * <ul>
- *   <li>{@code MEMBERS_FOLLOW_LIST}: the membership reaches the list, and then stays unchanged.
- *   <li>{@code FORMS_ON_REQUEST}: after all volumes are lost, no group forms outside a call.
- * </ul>
- */
+/// Checks a healed cluster under autopilot.
+///
+/// - `MEMBERS_FOLLOW_LIST`: the membership reaches the list, and then stays unchanged.
+/// - `FORMS_ON_REQUEST`: after all volumes are lost, no group forms outside a call.
 public final class ConvergenceChecks {
   private static final long SECOND = 1_000_000_000L;
 
-  /** Allows for an agreement, several changes that time out, and the backoffs between them. */
+  /// Allows for an agreement, several changes that time out, and the backoffs between them.
   private static final long LIMIT_NANOS = 120 * SECOND;
 
-  /** The clients then stop writing, because a replica that is slower would never catch up. */
+  /// The clients then stop writing, because a replica that is slower would never catch up.
   private static final long WRITING_NANOS = 20 * SECOND;
 
   private final Cluster cluster;
@@ -43,7 +39,7 @@ public final class ConvergenceChecks {
     this.members = cluster.protocol().members();
   }
 
-  /** Starts all pods, which must become ready whatever their lists, and then delivers the list. */
+  /// Starts all pods, which must become ready whatever their lists, and then delivers the list.
   public void awaitList() {
     operator.scale(_ -> true);
     await("admitted all hosts", () -> operator.mayEvict() && hasMembers(cluster.size()));
@@ -52,7 +48,7 @@ public final class ConvergenceChecks {
     await("made the listed hosts its voters", () -> follows(cluster.size()));
   }
 
-  /** Runs one of the last checks on the idle cluster. Each takes long, and needs few seeds. */
+  /// Runs one of the last checks on the idle cluster. Each takes long, and needs few seeds.
   public void checkOneEnding(Prng random) {
     switch (random.nextInt(3)) {
       case 0 -> checkRest();
@@ -78,7 +74,7 @@ public final class ConvergenceChecks {
     }
   }
 
-  /** Wipes all volumes, and calls for a bootstrap while a listed host is still down. */
+  /// Wipes all volumes, and calls for a bootstrap while a listed host is still down.
   private void checkTotalLoss() {
     cluster.nodes().forEach(node -> node.script().install(true));
     int absent = cluster.slot(Collections.max(operator.list()));

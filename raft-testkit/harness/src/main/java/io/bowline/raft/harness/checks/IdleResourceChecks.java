@@ -16,15 +16,13 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks that idle nodes do little work and retain little memory at the end of a run. Work is
- * measured by the simulator's counters, and memory by walking each node's object graph.
- *
- * <p>There is one rule: each node must be within {@link IdleCostLimits} during one of the next
- * eight intervals. Work that is legal, such as a last snapshot or a pass of the scrubber, ends or
- * pauses in that time. If the rule raises a false alarm, narrow {@link #canBeIdle} instead of
- * excusing the work.
- */
+/// Checks that idle nodes do little work and retain little memory at the end of a run. Work is
+/// measured by the simulator's counters, and memory by walking each node's object graph.
+///
+/// There is one rule: each node must be within [IdleCostLimits] during one of the next eight
+/// intervals. Work that is legal, such as a last snapshot or a pass of the scrubber, ends or pauses
+/// in that time. If the rule raises a false alarm, narrow [#canBeIdle] instead of excusing the
+/// work.
 public final class IdleResourceChecks {
   private static final int HEAP_SAMPLES = 4;
   private static final long HEAP_SAMPLE_INTERVAL_NANOS = 13_000_000L;
@@ -42,10 +40,8 @@ public final class IdleResourceChecks {
     this.groups = cluster.neighbour() == null ? 1 : 2;
   }
 
-  /**
-   * Runs the cluster without client calls for a while, and checks the given nodes, whose faults
-   * have all been repaired. Checks nothing unless they are all the members.
-   */
+  /// Runs the cluster without client calls for a while, and checks the given nodes, whose faults
+  /// have all been repaired. Checks nothing unless they are all the members.
   public void check(List<Integer> healedSlots) {
     if (!canBeIdle(healedSlots)) {
       return;
@@ -74,7 +70,7 @@ public final class IdleResourceChecks {
             .allMatch(node -> node.isUp() && !node.pauses().isActive());
   }
 
-  /** Measures one interval, checks the memory of the idle nodes, and returns the other nodes. */
+  /// Measures one interval, checks the memory of the idle nodes, and returns the other nodes.
   private List<SimulatedNode> measure(List<SimulatedNode> nodes, boolean isLastChance) {
     List<Spent> before = nodes.stream().map(SimulatedNode::resourceUsage).toList();
     long newest = newestIndex();
@@ -101,7 +97,7 @@ public final class IdleResourceChecks {
     return busy;
   }
 
-  /** Returns the leader's last log index, or the commit index while there is no leader. */
+  /// Returns the leader's last log index, or the commit index while there is no leader.
   private long newestIndex() {
     int leader = cluster.leaderSlot();
     long committed = cluster.protocol().commitIndex();
@@ -113,7 +109,7 @@ public final class IdleResourceChecks {
     return now == null ? cluster.protocol().bootstrap().initialMemberCount() : now.members().size();
   }
 
-  /** Returns the number of peers of a node, in either group if the hosts run two. */
+  /// Returns the number of peers of a node, in either group if the hosts run two.
   private int peers() {
     Membership now = cluster.protocol().members().committed();
     if (groups == 1 || now == null) {
@@ -127,7 +123,7 @@ public final class IdleResourceChecks {
     return members() + (int) left - 1;
   }
 
-  /** Counts the nodes that wait to be added, and meanwhile keep contacting the members. */
+  /// Counts the nodes that wait to be added, and meanwhile keep contacting the members.
   private int runningNonMembers() {
     Membership now = cluster.protocol().members().committed();
     return (int)
@@ -180,9 +176,8 @@ public final class IdleResourceChecks {
     requireNoLeak(node.slot(), node.node(), allowed);
   }
 
-  /**
-   * Checks for leaks, sampling several times because queued work can look like a leak for a moment.
-   */
+  /// Checks for leaks, sampling several times because queued work can look like a leak for a
+  /// moment.
   private void requireNoLeak(int slot, @Nullable Object root, LeakChecks allowed) {
     if (root == null) {
       return;

@@ -9,21 +9,19 @@ import java.util.List;
 import java.util.Locale;
 import java.util.zip.CRC32;
 
-/**
- * How quickly the simulator detected one deliberately injected bug, stored as a line of the results
- * file. The search is repeated on several blocks (ranges) of seeds.
- *
- * @param id the bug's ID
- * @param edit checksum of the bug's patch and seed filter, used to detect outdated results
- * @param check the first check that failed, or empty if the bug was not detected
- * @param seeds number of seeds run in each block
- * @param seconds CPU time used in each block
- * @param slow whether the search stopped early, as it does when the first block takes over a
- *     minute, or only one block was requested
- * @param message the first failure's message
- * @param seed the seed that detected the bug in the first block
- * @param aimed whether the search ran only the rare kind of run that the bug names
- */
+/// How quickly the simulator detected one deliberately injected bug, stored as a line of the
+/// results file. The search is repeated on several blocks (ranges) of seeds.
+///
+/// @param id the bug's ID
+/// @param edit checksum of the bug's patch and seed filter, used to detect outdated results
+/// @param check the first check that failed, or empty if the bug was not detected
+/// @param seeds number of seeds run in each block
+/// @param seconds CPU time used in each block
+/// @param slow whether the search stopped early, as it does when the first block takes over a
+///   minute, or only one block was requested
+/// @param message the first failure's message
+/// @param seed the seed that detected the bug in the first block
+/// @param aimed whether the search ran only the rare kind of run that the bug names
 record BugDetectionResult(
     String id,
     String edit,
@@ -35,13 +33,13 @@ record BugDetectionResult(
     long seed,
     boolean aimed) {
 
-  /** Returns the state of a search that has not started. */
+  /// Returns the state of a search that has not started.
   static BugDetectionResult untried(SeededBug bug) {
     return new BugDetectionResult(
         bug.id(), patchChecksum(bug), "", List.of(), List.of(), true, "", 0, false);
   }
 
-  /** Returns whether a search with this limit of CPU seconds has nothing left to do. */
+  /// Returns whether a search with this limit of CPU seconds has nothing left to do.
   boolean isFinal(long limitSeconds) {
     return found() || medianSeconds() >= limitSeconds;
   }
@@ -86,7 +84,7 @@ record BugDetectionResult(
     return String.join(",", values.stream().map(String::valueOf).toList());
   }
 
-  /** Parses the output of {@link #line}. */
+  /// Parses the output of [#line].
   static BugDetectionResult parse(String line) {
     String[] parts = line.split("\t", -1);
     if (parts.length != 9) {
@@ -113,7 +111,7 @@ record BugDetectionResult(
       "| bug | description | detected by | seeds, median of the blocks | seconds | runs |\n"
           + "|---|---|---|---|---|---|";
 
-  /** Formats this result as a Markdown table row. */
+  /// Formats this result as a Markdown table row.
   String row(SeededBug bug) {
     String needed =
         found() ? String.format(Locale.ROOT, "%,d", medianSeeds()) : "not in " + medianSeeds();

@@ -15,21 +15,17 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A child JVM with modified classes at the front of its class path. It reports results in lines
- * that start with {@link #MESSAGE_PREFIX}, and exits when its parent does.
- */
+/// A child JVM with modified classes at the front of its class path. It reports results in lines
+/// that start with [#MESSAGE_PREFIX], and exits when its parent does.
 final class ChildJvm implements AutoCloseable {
-  /** Distinguishes messages for the parent from the output of tests and libraries. */
+  /// Distinguishes messages for the parent from the output of tests and libraries.
   static final String MESSAGE_PREFIX = "@@";
 
-  /** CPU time without a message after which the child counts as hung. */
+  /// CPU time without a message after which the child counts as hung.
   static final Duration CPU_TIMEOUT = Duration.ofSeconds(40);
 
-  /**
-   * Wall-clock time without a message after which the child counts as hung. It is long to tolerate
-   * a busy machine.
-   */
+  /// Wall-clock time without a message after which the child counts as hung. It is long to tolerate
+  /// a busy machine.
   private static final Duration WALL_TIMEOUT = Duration.ofMinutes(10);
 
   private final Process process;
@@ -40,7 +36,7 @@ final class ChildJvm implements AutoCloseable {
     Thread.ofPlatform().daemon().name("child-reader").start(this::read);
   }
 
-  /** Starts {@code main} and redirects its standard error to {@code errors}. */
+  /// Starts `main` and redirects its standard error to `errors`.
   static ChildJvm start(
       List<Path> classes, Path directory, ProcessBuilder.Redirect errors, List<String> main)
       throws IOException {
@@ -50,10 +46,8 @@ final class ChildJvm implements AutoCloseable {
     return new ChildJvm(builder.directory(directory.toFile()).start());
   }
 
-  /**
-   * Returns the start of a {@code java} command line whose class path is {@code classes} followed
-   * by this JVM's class path.
-   */
+  /// Returns the start of a `java` command line whose class path is `classes` followed by this
+  /// JVM's class path.
   static List<String> javaCommand(List<Path> classes) {
     StringBuilder path = new StringBuilder();
     for (Path folder : classes) {
@@ -79,10 +73,8 @@ final class ChildJvm implements AutoCloseable {
     return System.getProperty("java.class.path");
   }
 
-  /**
-   * Waits for the child's next message and returns its fields. Returns an empty list if the child
-   * exited, or null if it hangs.
-   */
+  /// Waits for the child's next message and returns its fields. Returns an empty list if the child
+  /// exited, or null if it hangs.
   @Nullable List<String> receive() throws InterruptedException {
     long since = System.nanoTime();
     Duration before = cpuTime();
@@ -102,7 +94,7 @@ final class ChildJvm implements AutoCloseable {
     return process.info().totalCpuDuration().orElse(Duration.ZERO);
   }
 
-  /** Queues the child's messages, followed by an empty line at the end of the stream. */
+  /// Queues the child's messages, followed by an empty line at the end of the stream.
   private void read() {
     try (BufferedReader in = process.inputReader(StandardCharsets.UTF_8)) {
       for (String line = in.readLine(); line != null; line = in.readLine()) {
@@ -121,23 +113,21 @@ final class ChildJvm implements AutoCloseable {
     process.destroyForcibly();
   }
 
-  /** Sends a message to the parent. Called in the child. */
+  /// Sends a message to the parent. Called in the child.
   static void sendToParent(String... fields) {
     System.out.println(MESSAGE_PREFIX + String.join("\t", fields));
     System.out.flush();
   }
 
-  /** Sends a line to the child. */
+  /// Sends a line to the child.
   void send(String line) throws IOException {
     Writer out = process.outputWriter(StandardCharsets.UTF_8);
     out.write(line + "\n");
     out.flush();
   }
 
-  /**
-   * Returns a queue of the parent's lines, and halts this JVM when the parent exits. Called in the
-   * child.
-   */
+  /// Returns a queue of the parent's lines, and halts this JVM when the parent exits. Called in the
+  /// child.
   static BlockingQueue<String> listenToParent() {
     BlockingQueue<String> received = new LinkedBlockingQueue<>();
     Thread.ofPlatform().daemon().name("parent-watch").start(() -> listenToParent(received));

@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Lists the failures of {@code simulate --keep-going}. Not thread-safe. */
+/// Lists the failures of `simulate --keep-going`. Not thread-safe.
 final class FailingSeeds {
   private final PrintStream out;
   private final SortedMap<Long, String> lines = new TreeMap<>();
@@ -15,7 +15,7 @@ final class FailingSeeds {
     this.out = out;
   }
 
-  /** Prints the failure at once, so that an interrupted campaign loses none. */
+  /// Prints the failure at once, so that an interrupted campaign loses none.
   void add(CampaignFailure failure) {
     String line = describe(failure);
     lines.put(failure.plan().seed(), line);
@@ -29,7 +29,7 @@ final class FailingSeeds {
         Locale.ROOT, "0x%X %s: %s", failure.plan().seed(), failure.check(), summary);
   }
 
-  /** Prints all failures in the order of their seeds. */
+  /// Prints all failures in the order of their seeds.
   void printAll() {
     if (!lines.isEmpty()) {
       out.println("failing seeds: " + lines.size());

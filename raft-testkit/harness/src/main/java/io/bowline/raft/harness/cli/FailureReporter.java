@@ -19,10 +19,8 @@ import java.nio.file.Path;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reports a failed simulation run and the command that replays it. On request, it also reduces the
- * run to a minimal failing one, and produces a regression test and an HTML timeline.
- */
+/// Reports a failed simulation run and the command that replays it. On request, it also reduces the
+/// run to a minimal failing one, and produces a regression test and an HTML timeline.
 final class FailureReporter {
   private final @Nullable Path html;
   private final boolean shrink;
@@ -34,10 +32,8 @@ final class FailureReporter {
     this.output = output;
   }
 
-  /**
-   * Runs the simulation that the plan describes, prints the result and returns the command's exit
-   * code.
-   */
+  /// Runs the simulation that the plan describes, prints the result and returns the command's exit
+  /// code.
   int replay(RunPlan plan) throws IOException {
     RunReport report;
     try {
@@ -70,10 +66,8 @@ final class FailureReporter {
     return 1;
   }
 
-  /**
-   * Prints a failed run. If the command-line options ask for it, also minimizes the run and writes
-   * its HTML timeline.
-   */
+  /// Prints a failed run. If the command-line options ask for it, also minimizes the run and writes
+  /// its HTML timeline.
   void reportFailure(CampaignFailure failure) throws IOException {
     System.out.println(failure.message().stripTrailing());
     long seed = failure.plan().seed();
@@ -146,7 +140,7 @@ final class FailureReporter {
     System.out.println("timeline " + file);
   }
 
-  /** Runs the simulation, and returns its trace hash or the type of exception that ended it. */
+  /// Runs the simulation, and returns its trace hash or the type of exception that ended it.
   private static Object fingerprint(CampaignRun run) {
     try {
       return run.run().hash();

@@ -3,7 +3,7 @@ package io.bowline.raft.harness.cli;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** Entry point of the harness's commands. */
+/// Entry point of the harness's commands.
 @Command(
     name = "harness",
     mixinStandardHelpOptions = true,

@@ -18,10 +18,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/**
- * The {@code simulate merge} command. When a range of simulation seeds was split into parts that
- * ran on several machines, it combines their results into one report.
- */
+/// The `simulate merge` command. When a range of simulation seeds was split into parts that ran on
+/// several machines, it combines their results into one report.
 @Command(
     name = "merge",
     mixinStandardHelpOptions = true,
@@ -87,10 +85,8 @@ final class MergeSummariesCommand implements Callable<Integer> {
     return parts;
   }
 
-  /**
-   * Combines the parts into the report that one process would have produced by running all seeds,
-   * with the same hash over all runs. The elapsed time is that of the slowest part.
-   */
+  /// Combines the parts into the report that one process would have produced by running all seeds,
+  /// with the same hash over all runs. The elapsed time is that of the slowest part.
   private static CampaignReport sum(List<SeedRangeSummary> parts) {
     return new CampaignReport(
         parts.getFirst().first(),

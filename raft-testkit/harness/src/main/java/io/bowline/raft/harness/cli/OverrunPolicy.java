@@ -9,25 +9,23 @@ import java.io.PrintStream;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Judges a campaign for {@code simulate --allow-rare-overruns}. A correct build exceeds a limit of
- * time or cost now and then, so only the rate of such overruns shows a regression. Not thread-safe.
- */
+/// Judges a campaign for `simulate --allow-rare-overruns`. A correct build exceeds a limit of time
+/// or cost now and then, so only the rate of such overruns shows a regression. Not thread-safe.
 final class OverrunPolicy {
   private static final int RUNS_PER_OVERRUN = 1_000;
 
-  /** Fewer runs often miss a coverage point by chance. */
+  /// Fewer runs often miss a coverage point by chance.
   private static final int COVERAGE_FROM_RUNS = 10_000;
 
   private final PrintStream out;
   private final FailingSeeds failures;
 
-  /** Runs a plan, and throws its failure. */
+  /// Runs a plan, and throws its failure.
   private final Consumer<RunPlan> replay;
 
   private long overruns;
 
-  /** The failure with the lowest seed that is not an overrun. */
+  /// The failure with the lowest seed that is not an overrun.
   private @Nullable CampaignFailure violation;
 
   OverrunPolicy(PrintStream out, FailingSeeds failures, Consumer<RunPlan> replay) {
@@ -49,7 +47,7 @@ final class OverrunPolicy {
     }
   }
 
-  /** Repeats the run, because a {@link CampaignFailure} does not keep what the check threw. */
+  /// Repeats the run, because a [CampaignFailure] does not keep what the check threw.
   private boolean isOverrun(CampaignFailure failure) {
     try {
       replay.accept(failure.plan());
@@ -61,12 +59,12 @@ final class OverrunPolicy {
     }
   }
 
-  /** Returns the failure to explain and shrink, which is an overrun only if all are. */
+  /// Returns the failure to explain and shrink, which is an overrun only if all are.
   @Nullable CampaignFailure failureToReport(CampaignReport report) {
     return violation == null ? report.failure() : violation;
   }
 
-  /** Prints the rate of overruns and any gap in coverage. Returns whether the campaign passed. */
+  /// Prints the rate of overruns and any gap in coverage. Returns whether the campaign passed.
   boolean judge(CampaignReport report) {
     long allowed = 1 + report.runs() / RUNS_PER_OVERRUN;
     out.println(

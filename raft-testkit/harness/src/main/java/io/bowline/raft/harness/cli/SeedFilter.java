@@ -8,13 +8,11 @@ import java.util.Map;
 import java.util.function.LongPredicate;
 import java.util.stream.LongStream;
 
-/**
- * Interprets a seeded bug's {@code seeds} line, which names the kind of run that detects the bug
- * soonest. A filter only skips seeds, so each run is exactly as in a campaign.
- *
- * @param selects whether a campaign's seed makes that kind of run
- * @param isAimed whether that is a rare kind, such as one scripted case
- */
+/// Interprets a seeded bug's `seeds` line, which names the kind of run that detects the bug
+/// soonest. A filter only skips seeds, so each run is exactly as in a campaign.
+///
+/// @param selects whether a campaign's seed makes that kind of run
+/// @param isAimed whether that is a rare kind, such as one scripted case
 record SeedFilter(LongPredicate selects, boolean isAimed) {
   static final SeedFilter ALL = new SeedFilter(_ -> true, false);
 
@@ -35,11 +33,9 @@ record SeedFilter(LongPredicate selects, boolean isAimed) {
     return all;
   }
 
-  /**
-   * Returns the bug's filter.
-   *
-   * @throws IllegalArgumentException if there is no such filter
-   */
+  /// Returns the bug's filter.
+  ///
+  /// @throws IllegalArgumentException if there is no such filter
   static SeedFilter of(SeededBug bug) {
     SeedFilter filter = BY_NAME.get(bug.seeds());
     if (filter == null) {
@@ -49,7 +45,7 @@ record SeedFilter(LongPredicate selects, boolean isAimed) {
     return filter;
   }
 
-  /** Returns the selected seeds of a block, in order. */
+  /// Returns the selected seeds of a block, in order.
   LongStream seedsOf(int block) {
     return LongStream.iterate(SeededBugRunner.firstSeedOf(block), seed -> seed + 1).filter(selects);
   }

@@ -15,16 +15,14 @@ import java.util.SortedMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The results of one part of a campaign (a range of simulation seeds) that was split across
- * processes, stored as JSON.
- *
- * @param first first seed of the entire campaign
- * @param last last seed of the entire campaign
- * @param part index of this part, from 0
- * @param options other options that affect the runs, equal in all parts of a campaign
- * @param failure the failure message and replay command, or null if no check failed
- */
+/// The results of one part of a campaign (a range of simulation seeds) that was split across
+/// processes, stored as JSON.
+///
+/// @param first first seed of the entire campaign
+/// @param last last seed of the entire campaign
+/// @param part index of this part, from 0
+/// @param options other options that affect the runs, equal in all parts of a campaign
+/// @param failure the failure message and replay command, or null if no check failed
 record SeedRangeSummary(
     long first,
     long last,
@@ -43,10 +41,8 @@ record SeedRangeSummary(
   private static final Gson GSON =
       new GsonBuilder().setPrettyPrinting().disableHtmlEscaping().create();
 
-  /**
-   * Splits the seeds from {@code first} to {@code last} into ranges whose sizes differ by at most
-   * one, and returns the first seed of range number {@code part}.
-   */
+  /// Splits the seeds from `first` to `last` into ranges whose sizes differ by at most one, and
+  /// returns the first seed of range number `part`.
   static long firstSeedOf(long first, long last, int part, int parts) {
     long seeds = last - first + 1;
     return first + seeds / parts * part + Math.min(part, seeds % parts);
@@ -81,10 +77,8 @@ record SeedRangeSummary(
         failure);
   }
 
-  /**
-   * Returns whether {@code other} is a part of the same batch of simulations, so that the two can
-   * be merged.
-   */
+  /// Returns whether `other` is a part of the same batch of simulations, so that the two can be
+  /// merged.
   boolean isSameCampaign(SeedRangeSummary other) {
     return first == other.first
         && last == other.last
@@ -92,7 +86,7 @@ record SeedRangeSummary(
         && options.equals(other.options);
   }
 
-  /** Atomically writes {@code part-N.json}, replacing the file of any earlier run. */
+  /// Atomically writes `part-N.json`, replacing the file of any earlier run.
   void write(Path directory) throws IOException {
     Files.createDirectories(directory);
     Path temp =

@@ -25,24 +25,24 @@ import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The main class and Java agent of the child JVM that a {@link SimulationWorker} controls. */
+/// The main class and Java agent of the child JVM that a [SimulationWorker] controls.
 public final class SimulationProcess {
   static final String RUN = "run";
   static final String PATCH = "patch";
 
   private static @Nullable Instrumentation instrumentation;
 
-  /** The classes whose code differs from the class path's. */
+  /// The classes whose code differs from the class path's.
   private List<Class<?>> patched = List.of();
 
   private SimulationProcess() {}
 
-  /** Receives the JVM's interface for replacing code. The JVM calls this before {@link #main}. */
+  /// Receives the JVM's interface for replacing code. The JVM calls this before [#main].
   public static void premain(String arguments, Instrumentation given) {
     instrumentation = given;
   }
 
-  /** Answers each request with one message. The JVM halts when its parent process exits. */
+  /// Answers each request with one message. The JVM halts when its parent process exits.
   public static void main(String[] args)
       throws InterruptedException, IOException, ExecutionException {
     BlockingQueue<String> requests = ChildJvm.listenToParent();
@@ -81,10 +81,9 @@ public final class SimulationProcess {
     };
   }
 
-  /**
-   * Undoes the previous patch and installs the class files of a directory, if one is named. Returns
-   * false and changes nothing if they differ from the loaded classes in more than method bodies.
-   */
+  /// Undoes the previous patch and installs the class files of a directory, if one is named.
+  /// Returns false and changes nothing if they differ from the loaded classes in more than method
+  /// bodies.
   private boolean patch(String directory) throws IOException {
     Map<Class<?>, byte[]> code = new LinkedHashMap<>();
     try {

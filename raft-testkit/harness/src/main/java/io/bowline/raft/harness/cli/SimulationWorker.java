@@ -12,30 +12,26 @@ import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs seeds of the default campaign on faulty code, in a child JVM that can be killed if a run
- * hangs. A new JVM spends several runs' worth of time on JIT compilation, so the same JVM serves
- * one bug after another. It starts on first use, and is replaced after a hang or an error.
- *
- * <p>Not thread-safe.
- */
+/// Runs seeds of the default campaign on faulty code, in a child JVM that can be killed if a run
+/// hangs. A new JVM spends several runs' worth of time on JIT compilation, so the same JVM serves
+/// one bug after another. It starts on first use, and is replaced after a hang or an error.
+///
+/// Not thread-safe.
 final class SimulationWorker implements AutoCloseable {
-  /** Reported in place of a check name when a run hangs or the child JVM exits. */
+  /// Reported in place of a check name when a run hangs or the child JVM exits.
   static final String HANGS = "HANGS";
 
-  /** The message of a run during which the child JVM ended. */
+  /// The message of a run during which the child JVM ended.
   static final String EXITED = "the child JVM exited";
 
-  /** With less time per bug, the optimizing JIT compiler (C2) costs more than it saves. */
+  /// With less time per bug, the optimizing JIT compiler (C2) costs more than it saves.
   private static final long OPTIMIZE_FROM_SECONDS = 30;
 
-  /**
-   * The result of one seed.
-   *
-   * @param check the failed check, or empty if the run passed
-   * @param message the first line of the failure's message
-   * @param seconds the CPU time of the simulation, which does not depend on the machine's load
-   */
+  /// The result of one seed.
+  ///
+  /// @param check the failed check, or empty if the run passed
+  /// @param message the first line of the failure's message
+  /// @param seconds the CPU time of the simulation, which does not depend on the machine's load
   record Run(String check, String message, double seconds) {
     boolean failed() {
       return !check.isEmpty();
@@ -47,22 +43,20 @@ final class SimulationWorker implements AutoCloseable {
   private final Path agent;
   private @Nullable ChildJvm child;
 
-  /** The directory of the classes that are swapped in, or empty. Survives a restart. */
+  /// The directory of the classes that are swapped in, or empty. Survives a restart.
   private String patch = "";
 
-  /**
-   * Creates a worker.
-   *
-   * @param classes directories of classes that replace those of this JVM's class path
-   * @param secondsPerBug how long the same code may run
-   */
+  /// Creates a worker.
+  ///
+  /// @param classes directories of classes that replace those of this JVM's class path
+  /// @param secondsPerBug how long the same code may run
   SimulationWorker(List<Path> classes, long secondsPerBug) throws IOException {
     this.classes = classes;
     this.optimizes = secondsPerBug >= OPTIMIZE_FROM_SECONDS;
     this.agent = writeAgentJar();
   }
 
-  /** Writes a jar with only a manifest, because the agent's class is on the class path. */
+  /// Writes a jar with only a manifest, because the agent's class is on the class path.
   private static Path writeAgentJar() throws IOException {
     Manifest manifest = new Manifest();
     Attributes attributes = manifest.getMainAttributes();
@@ -93,17 +87,15 @@ final class SimulationWorker implements AutoCloseable {
     return run;
   }
 
-  /**
-   * Replaces the previous patch with the classes in a directory. Static initializers do not run
-   * again.
-   *
-   * @return false if the classes change more than method bodies, and so need a JVM of their own
-   */
+  /// Replaces the previous patch with the classes in a directory. Static initializers do not run
+  /// again.
+  ///
+  /// @return false if the classes change more than method bodies, and so need a JVM of their own
   boolean patch(Path directory) throws IOException, InterruptedException {
     return swap(started(), directory.toAbsolutePath().toString());
   }
 
-  /** Restores the original code. */
+  /// Restores the original code.
   void unpatch() throws IOException, InterruptedException {
     if (child != null && !swap(child, "")) {
       stop();

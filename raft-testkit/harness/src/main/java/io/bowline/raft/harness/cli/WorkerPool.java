@@ -8,7 +8,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/** Runs a command's tasks in parallel. Not thread-safe. */
+/// Runs a command's tasks in parallel. Not thread-safe.
 final class WorkerPool implements AutoCloseable {
   private final ExecutorService threads;
   private final List<Future<?>> started = new ArrayList<>();
@@ -21,7 +21,7 @@ final class WorkerPool implements AutoCloseable {
     started.add(threads.submit(task));
   }
 
-  /** Waits for the tasks in submission order, and throws at the first failed task. */
+  /// Waits for the tasks in submission order, and throws at the first failed task.
   void await() throws InterruptedException, ExecutionException {
     for (Future<?> task : started) {
       task.get();

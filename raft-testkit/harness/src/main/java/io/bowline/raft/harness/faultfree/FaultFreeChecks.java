@@ -4,7 +4,7 @@ import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.FaultFreePhases;
 import io.bowline.raft.testkit.cluster.settings.ClusterSettings;
 
-/** The checks that apply during a cluster's fault-free phases. */
+/// The checks that apply during a cluster's fault-free phases.
 public final class FaultFreeChecks {
   private final FaultFreeStabilityChecks stability;
 
@@ -12,7 +12,7 @@ public final class FaultFreeChecks {
     this.stability = stability;
   }
 
-  /** Attaches the checks to a cluster that has not started yet. */
+  /// Attaches the checks to a cluster that has not started yet.
   public static FaultFreeChecks install(Cluster cluster, ClusterSettings settings) {
     FaultFreeCallChecks calls = new FaultFreeCallChecks(cluster, settings);
     FaultFreeStabilityChecks stability = new FaultFreeStabilityChecks(cluster, settings, calls);

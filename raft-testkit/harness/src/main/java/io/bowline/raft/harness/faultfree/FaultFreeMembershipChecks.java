@@ -13,11 +13,9 @@ import io.bowline.raft.testkit.engine.Simulation;
 import java.time.Duration;
 import java.util.List;
 
-/**
- * Requests a membership change while no faults are injected, and checks that it succeeds promptly
- * at the first attempt. The change never affects the leader. Runs in which no operator has yet
- * requested a membership change are skipped.
- */
+/// Requests a membership change while no faults are injected, and checks that it succeeds promptly
+/// at the first attempt. The change never affects the leader. Runs in which no operator has yet
+/// requested a membership change are skipped.
 final class FaultFreeMembershipChecks implements FaultFreePhaseListener {
   private static final List<MembershipChangeKind> KINDS =
       List.of(
@@ -29,13 +27,11 @@ final class FaultFreeMembershipChecks implements FaultFreePhaseListener {
           MembershipChangeKind.MOVE,
           MembershipChangeKind.DESCRIBE);
 
-  /** Time to connect to a new node and complete the handshake. */
+  /// Time to connect to a new node and complete the handshake.
   private static final long HANDSHAKE_NANOS = 1_500_000_000L;
 
-  /**
-   * The time allowed for a membership change, as a multiple of the latency limit of one call. The
-   * change commits two entries in sequence, and its result is then checked.
-   */
+  /// The time allowed for a membership change, as a multiple of the latency limit of one call. The
+  /// change commits two entries in sequence, and its result is then checked.
   private static final int CALLS = 3;
 
   private final Cluster cluster;

@@ -1,8 +1,6 @@
-/**
- * The stricter checks that apply while no faults are injected. Start with {@code FaultFreeChecks}.
- *
- * <p>Internal to the testkit; may change in any release.
- */
+/// The stricter checks that apply while no faults are injected. Start with `FaultFreeChecks`.
+///
+/// Internal to the testkit; may change in any release.
 @NullMarked
 package io.bowline.raft.harness.faultfree;
 

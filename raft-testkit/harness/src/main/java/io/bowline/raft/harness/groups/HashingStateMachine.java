@@ -9,10 +9,8 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 
-/**
- * A state machine that counts and hashes its commands and checks each state against its {@link
- * ReferenceGroup}.
- */
+/// A state machine that counts and hashes its commands and checks each state against its
+/// [ReferenceGroup].
 final class HashingStateMachine implements StateMachine<String, Long>, Snapshottable {
   private final ReferenceGroup group;
   private final int slot;

@@ -10,10 +10,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks each leadership transfer ordered by the balancer, which spreads the leaders of many groups
- * evenly across hosts (protocol.md rule 38).
- */
+/// Checks each leadership transfer ordered by the balancer, which spreads the leaders of many
+/// groups evenly across hosts (protocol.md rule 38).
 final class LeaderBalanceChecks {
   private static final long SECOND = 1_000_000_000L;
 
@@ -21,25 +19,21 @@ final class LeaderBalanceChecks {
 
   private final MultiGroupCluster cluster;
 
-  /**
-   * The leadership transfers that each host has ordered since its last start, keyed by host index.
-   */
+  /// The leadership transfers that each host has ordered since its last start, keyed by host index.
   private final Map<Integer, List<Decision>> decided = new TreeMap<>();
 
   private final Set<HostMessage.StartTransfer> ended = new LinkedHashSet<>();
   private int count;
 
-  /**
-   * The simulated time since which the network has had no partition. Hosts can agree on which of
-   * them runs the balancer only while all are connected.
-   */
+  /// The simulated time since which the network has had no partition. Hosts can agree on which of
+  /// them runs the balancer only while all are connected.
   long connectedSince = Long.MAX_VALUE;
 
   LeaderBalanceChecks(MultiGroupCluster cluster) {
     this.cluster = cluster;
   }
 
-  /** Returns the number of leadership moves decided so far. */
+  /// Returns the number of leadership moves decided so far.
   int count() {
     return count;
   }
@@ -102,10 +96,8 @@ final class LeaderBalanceChecks {
     }
   }
 
-  /**
-   * Returns a group whose leadership should still move, or null if there is none. That is the case
-   * if the leader's host leads at least two more groups than the host of another running member.
-   */
+  /// Returns a group whose leadership should still move, or null if there is none. That is the case
+  /// if the leader's host leads at least two more groups than the host of another running member.
   @Nullable ReferenceGroup findUnbalancedGroup() {
     int[] led = new int[cluster.hosts.size()];
     cluster.groups.values().forEach(group -> cluster.leaders(group).forEach(slot -> led[slot]++));

@@ -4,7 +4,7 @@ import io.bowline.raft.testkit.engine.Mark;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import java.util.List;
 
-/** Rare events that simulations of hosts with many Raft groups are meant to provoke. */
+/// Rare events that simulations of hosts with many Raft groups are meant to provoke.
 public enum MultiGroupCoverage implements Mark {
   MANY_GROUPS_RAN,
   LEADERS_BEFORE_A_TIMEOUT,

@@ -13,28 +13,24 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks how autopilot places groups (autopilot.md rules 9 to 11).
- *
- * <ul>
- *   <li>{@code ONE_GROUP_PER_NAME}: all replicas of a group have the same bootstrap ID.
- *   <li>{@code DESTROYED_BY_PROOF}: a replica that has joined disappears only after its removal.
- *   <li>{@code MOVES_ARE_PACED}: a host has unanswered invitations for at most two groups.
- * </ul>
- */
+/// Checks how autopilot places groups (autopilot.md rules 9 to 11).
+///
+/// - `ONE_GROUP_PER_NAME`: all replicas of a group have the same bootstrap ID.
+/// - `DESTROYED_BY_PROOF`: a replica that has joined disappears only after its removal.
+/// - `MOVES_ARE_PACED`: a host has unanswered invitations for at most two groups.
 final class PlacementChecks {
   private static final long SECOND = 1_000_000_000L;
   private static final int MAX_MOVES = 2;
 
-  /** An invitation counts as a move for 3 s, on a clock that may be fast. */
+  /// An invitation counts as a move for 3 s, on a clock that may be fast.
   private static final long INVITATION_NANOS = 5 * SECOND / 2;
 
   private record Replica(int slot, GroupId group) {}
 
-  /** An invitation is unanswered while its group has the same membership and leader. */
+  /// An invitation is unanswered while its group has the same membership and leader.
   private record Invitation(long at, @Nullable Membership membership, int elections) {}
 
-  /** The groups whose memberships one host has sent to another. */
+  /// The groups whose memberships one host has sent to another.
   final Set<GroupId> reportedGroups = new TreeSet<>();
 
   private final MultiGroupCluster cluster;

@@ -21,11 +21,9 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/**
- * Operations and long faults for hosts under autopilot, each with the check that it is meant to
- * test. A scenario starts with all hosts ready and every group on the first three, which are
- * listed. It ends with all hosts running and no fault in force.
- */
+/// Operations and long faults for hosts under autopilot, each with the check that it is meant to
+/// test. A scenario starts with all hosts ready and every group on the first three, which are
+/// listed. It ends with all hosts running and no fault in force.
 final class PlacementScenarios {
   enum Kind {
     DESTROY_AND_CREATE,
@@ -43,7 +41,7 @@ final class PlacementScenarios {
   private static final long SECOND = 1_000_000_000L;
   private static final long REPAIR_NANOS = 60 * SECOND;
 
-  /** Far longer than the 15 s after which autopilot drops a silent host. */
+  /// Far longer than the 15 s after which autopilot drops a silent host.
   private static final Duration OUTAGE = Duration.ofSeconds(90);
 
   private final MultiGroupCluster cluster;
@@ -77,7 +75,7 @@ final class PlacementScenarios {
     }
   }
 
-  /** Destroys and recreates groups. In half of the runs, one host has missed a destroy. */
+  /// Destroys and recreates groups. In half of the runs, one host has missed a destroy.
   private void destroyAndCreate() {
     List<ReferenceGroup> groups = new ArrayList<>(cluster.groups.values());
     groups.removeFirst();
@@ -101,7 +99,7 @@ final class PlacementScenarios {
     recreate(leftover);
   }
 
-  /** The hosts receive the request one by one, so a follower is often destroyed first. */
+  /// The hosts receive the request one by one, so a follower is often destroyed first.
   private void destroy(ReferenceGroup group, List<SimulatedHost> hosts) {
     FoundingId bootstrapId = Objects.requireNonNull(group.bootstrapId);
     group.isBeingRecreated = true;
@@ -133,7 +131,7 @@ final class PlacementScenarios {
     cluster.require(outcome.isDone(), check, "a call to healthy hosts failed: " + outcome);
   }
 
-  /** Restarts each host once all are ready, perhaps empty, and perhaps with a new list. */
+  /// Restarts each host once all are ready, perhaps empty, and perhaps with a new list.
   private void rollOut() {
     if (random.nextBoolean()) {
       operator.chooseList();
@@ -152,7 +150,7 @@ final class PlacementScenarios {
     }
   }
 
-  /** A host returns empty while its groups have no leader, and cannot replace them at once. */
+  /// A host returns empty while its groups have no leader, and cannot replace them at once.
   private void loseDiskDuringOutage() {
     SimulatedHost emptied = pick(listed);
     SimulatedHost absent = listed.get((emptied.slot + 1) % listed.size());
@@ -166,7 +164,7 @@ final class PlacementScenarios {
     awaitAllReady();
   }
 
-  /** An orchestrator stops another host at this point, so no group may have a lost voter. */
+  /// An orchestrator stops another host at this point, so no group may have a lost voter.
   void awaitAllReady() {
     awaitReady(cluster.hosts, REPAIR_NANOS);
     for (ReferenceGroup group : cluster.groups.values()) {
@@ -193,7 +191,7 @@ final class PlacementScenarios {
                 .orElse(null));
   }
 
-  /** All hosts restart, and one never finishes opening its groups. */
+  /// All hosts restart, and one never finishes opening its groups.
   private void hangOpens() {
     SimulatedHost hung = pick(listed);
     cluster.hosts.forEach(SimulatedHost::crash);
@@ -205,7 +203,7 @@ final class PlacementScenarios {
     opens.release();
   }
 
-  /** A release that cannot open placed groups must stop a rollout at its first host. */
+  /// A release that cannot open placed groups must stop a rollout at its first host.
   private void failOpens() {
     SimulatedHost host = pick(listed);
     host.crash();
@@ -216,9 +214,7 @@ final class PlacementScenarios {
     awaitAllReady();
   }
 
-  /**
-   * A release whose opens all hang must stop there too, although its host stops waiting for them.
-   */
+  /// A release whose opens all hang must stop there too, although its host stops waiting for them.
   private void hangRelease() {
     SimulatedHost host = pick(listed);
     host.crash();
@@ -233,9 +229,7 @@ final class PlacementScenarios {
     opens.release();
   }
 
-  /**
-   * All hosts restart and fail their first opens, while one host's messages to another are lost.
-   */
+  /// All hosts restart and fail their first opens, while one host's messages to another are lost.
   private void restartDuringPartition() {
     SimulatedHost sender = pick(listed);
     SimulatedHost receiver = listed.get((sender.slot + 1) % listed.size());
@@ -274,7 +268,7 @@ final class PlacementScenarios {
     }
   }
 
-  /** The old hosts go silent after the root group has left them, but before the others have. */
+  /// The old hosts go silent after the root group has left them, but before the others have.
   private void loseRetiringHosts() {
     spare.forEach(host -> host.failsOpens = true);
     operator.setList(spare);
@@ -288,7 +282,7 @@ final class PlacementScenarios {
     listed.forEach(SimulatedHost::start);
   }
 
-  /** Two emptied hosts can dial but cannot be dialled. A third must still be replaced. */
+  /// Two emptied hosts can dial but cannot be dialled. A third must still be replaced.
   private void refuseConnections() {
     List<SimulatedHost> unreachable = spare.subList(0, 2);
     unreachable.forEach(host -> cluster.network.refuse(host.slot, true));
@@ -301,7 +295,7 @@ final class PlacementScenarios {
     unreachable.forEach(host -> cluster.network.refuse(host.slot, false));
   }
 
-  /** An empty process starts under a healthy member's ID, and the list gets its address. */
+  /// An empty process starts under a healthy member's ID, and the list gets its address.
   private void startTwin() {
     SimulatedHost original = pick(listed);
     SimulatedHost twin = pick(spare);

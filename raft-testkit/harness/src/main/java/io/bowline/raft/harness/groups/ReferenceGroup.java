@@ -17,23 +17,19 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The reference model of one group, kept outside all hosts: its applied commands, its leaders and
- * the results returned to callers.
- */
+/// The reference model of one group, kept outside all hosts: its applied commands, its leaders and
+/// the results returned to callers.
 final class ReferenceGroup {
   final GroupId id;
 
-  /**
-   * The indexes of the hosts that hold the group's replicas. While a replica is being moved, this
-   * includes both its old and its new host.
-   */
+  /// The indexes of the hosts that hold the group's replicas. While a replica is being moved, this
+  /// includes both its old and its new host.
   final List<Integer> slots;
 
-  /** The replicas that any membership has listed as removed. */
+  /// The replicas that any membership has listed as removed.
   final Set<Incarnation> removed = new HashSet<>();
 
-  /** The state hash after each command that any replica has applied. */
+  /// The state hash after each command that any replica has applied.
   private final List<Long> hashes = new ArrayList<>();
 
   private final Map<Long, Integer> leaders = new TreeMap<>();
@@ -41,19 +37,15 @@ final class ReferenceGroup {
   private final int featureLevel;
   private long acknowledged;
 
-  /** True from the start of the group's destruction until it has been recreated. */
+  /// True from the start of the group's destruction until it has been recreated.
   boolean isBeingRecreated;
 
-  /**
-   * The ID that distinguishes this group from destroyed groups of the same name. It is taken from a
-   * successful call's outcome, and is null until then.
-   */
+  /// The ID that distinguishes this group from destroyed groups of the same name. It is taken from
+  /// a successful call's outcome, and is null until then.
   @Nullable FoundingId bootstrapId;
 
-  /**
-   * Whether the group's latest message was a request or reply to quiesce (stop heartbeats while
-   * idle).
-   */
+  /// Whether the group's latest message was a request or reply to quiesce (stop heartbeats while
+  /// idle).
   boolean quiesced;
 
   ReferenceGroup(Simulation simulation, GroupId id, List<Integer> slots) {
@@ -76,7 +68,7 @@ final class ReferenceGroup {
     return hashes.size();
   }
 
-  /** Returns the number of elections won. */
+  /// Returns the number of elections won.
   int elections() {
     return leaders.size();
   }
@@ -85,7 +77,7 @@ final class ReferenceGroup {
     return acknowledged;
   }
 
-  /** Checks State Machine Safety across all replicas and restarts (Raft paper, Figure 3). */
+  /// Checks State Machine Safety across all replicas and restarts (Raft paper, Figure 3).
   void applied(int slot, long count, long hash) {
     if (count == hashes.size() + 1) {
       hashes.add(hash);
@@ -104,10 +96,8 @@ final class ReferenceGroup {
     }
   }
 
-  /**
-   * Checks that a reply, which is the number of commands applied, is not stale. {@code minCount} is
-   * the lowest count consistent with the calls that completed before this one began.
-   */
+  /// Checks that a reply, which is the number of commands applied, is not stale. `minCount` is the
+  /// lowest count consistent with the calls that completed before this one began.
   void checkReply(long minCount, Outcome.Committed<Long> outcome) {
     if (outcome.reply() < minCount) {
       throw simulation.failure(

@@ -5,18 +5,14 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 
-/**
- * Drops every message of selected create and destroy requests while their senders keep retrying.
- * Other traffic passes, so later requests overtake them.
- */
+/// Drops every message of selected create and destroy requests while their senders keep retrying.
+/// Other traffic passes, so later requests overtake them.
 final class ReplicaRequestDropper {
   private final Set<Long> requestIds = new TreeSet<>();
   private boolean capturing;
 
-  /**
-   * Runs the call, and keeps dropping the create or destroy requests that it sends until they are
-   * released.
-   */
+  /// Runs the call, and keeps dropping the create or destroy requests that it sends until they are
+  /// released.
   <T> T start(Supplier<T> call) {
     capturing = true;
     try {
@@ -26,7 +22,7 @@ final class ReplicaRequestDropper {
     }
   }
 
-  /** Stops dropping the selected requests, so that the next retry of each one is delivered. */
+  /// Stops dropping the selected requests, so that the next retry of each one is delivered.
   void release() {
     requestIds.clear();
   }

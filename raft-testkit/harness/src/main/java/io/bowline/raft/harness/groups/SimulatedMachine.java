@@ -17,12 +17,12 @@ import io.bowline.raft.transport.Transport;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** The disk, clock and address of a host's machine, which runs one process at a time. */
+/// The disk, clock and address of a host's machine, which runs one process at a time.
 final class SimulatedMachine {
-  /** Small segments, so that logs soon roll over and a full disk runs out of preallocated space. */
+  /// Small segments, so that logs soon roll over and a full disk runs out of preallocated space.
   static final StorageOptions STORAGE = StorageOptions.defaults().withSegmentBytes(64 << 10);
 
-  /** One process, from its start until it is killed. */
+  /// One process, from its start until it is killed.
   record HostProcess(ProcessLifetime life, ProcessDisk disk, SimulatedEnvironment environment) {}
 
   final int slot;
@@ -34,11 +34,9 @@ final class SimulatedMachine {
   private @Nullable HostProcess process;
   private int startCount;
 
-  /**
-   * Creates a machine with an empty disk and a slightly drifting clock.
-   *
-   * @param maxFsyncNanos the upper limit of the disk's randomly chosen fsync time
-   */
+  /// Creates a machine with an empty disk and a slightly drifting clock.
+  ///
+  /// @param maxFsyncNanos the upper limit of the disk's randomly chosen fsync time
   SimulatedMachine(Simulation simulation, SimulatedNetwork network, int slot, long maxFsyncNanos) {
     this.simulation = simulation;
     this.network = network;
@@ -52,11 +50,9 @@ final class SimulatedMachine {
     network.listen(Names.address(slot), slot);
   }
 
-  /**
-   * Starts a process. The previous one must have ended.
-   *
-   * @param stageDelayNanos the mean scheduling delay of its executors
-   */
+  /// Starts a process. The previous one must have ended.
+  ///
+  /// @param stageDelayNanos the mean scheduling delay of its executors
   HostProcess start(long stageDelayNanos) {
     ProcessLifetime life = new ProcessLifetime(slot, ++startCount);
     ProcessDisk files = disk.mount();
@@ -69,7 +65,7 @@ final class SimulatedMachine {
     return process;
   }
 
-  /** Returns a builder for the process's host, whose transport {@code wrapper} may decorate. */
+  /// Returns a builder for the process's host, whose transport `wrapper` may decorate.
   RaftHost.Builder hostBuilder(HostProcess of, UnaryOperator<Transport> wrapper) {
     RaftHost.Builder builder =
         RaftHost.builder()
@@ -80,7 +76,7 @@ final class SimulatedMachine {
     return builder;
   }
 
-  /** Kills the process. The machine keeps its page cache. */
+  /// Kills the process. The machine keeps its page cache.
   void crash() {
     end();
     disk.processCrash();

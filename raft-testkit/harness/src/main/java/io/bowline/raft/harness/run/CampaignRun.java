@@ -17,10 +17,8 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One run of Bowline's own campaign. If the plan fixes only the seed, that seed chooses the kind of
- * run from {@link RunCatalog}. Any other plan runs one group of the {@link Ledger}.
- */
+/// One run of Bowline's own campaign. If the plan fixes only the seed, that seed chooses the kind
+/// of run from [RunCatalog]. Any other plan runs one group of the [Ledger].
 public final class CampaignRun {
   private static final Pattern SCRIPT_SIZE =
       Pattern.compile("nodes=(\\d+) clients=(\\d+) length=(\\d+)s");
@@ -29,7 +27,7 @@ public final class CampaignRun {
   private final LedgerExtension extension;
   private final boolean keepsDate;
 
-  /** Null if the run has many groups. */
+  /// Null if the run has many groups.
   private final @Nullable SimulatedRun oneGroup;
 
   public CampaignRun(RunPlan plan, RunObserver observer) {
@@ -51,17 +49,17 @@ public final class CampaignRun {
     }
   }
 
-  /** Returns a run of one group, whatever the seed. {@code trace} gets a line for each event. */
+  /// Returns a run of one group, whatever the seed. `trace` gets a line for each event.
   static CampaignRun ofOneGroup(RunPlan plan, @Nullable Appendable trace) {
     return new CampaignRun(plan, RunObserver.NONE, trace, false);
   }
 
-  /** Returns whether the plan fixes nothing but the seed. */
+  /// Returns whether the plan fixes nothing but the seed.
   static boolean isOpen(RunPlan plan) {
     return plan.equals(RunPlan.of(plan.seed()));
   }
 
-  /** Returns the plan of the scripted case that the seed chooses, or else the given plan. */
+  /// Returns the plan of the scripted case that the seed chooses, or else the given plan.
   static RunPlan resolve(RunPlan plan) {
     String script = isOpen(plan) ? RunCatalog.scriptOf(plan.seed()) : null;
     if (script == null) {
@@ -74,17 +72,17 @@ public final class CampaignRun {
         .withSchedule(FaultSchedule.parse(script));
   }
 
-  /** Returns a plan that repeats this run. It has no schedule unless the run is of one ledger. */
+  /// Returns a plan that repeats this run. It has no schedule unless the run is of one ledger.
   public RunPlan recordedPlan() {
     return oneGroup == null || keepsDate ? plan : oneGroup.recordedPlan();
   }
 
-  /** Returns the cluster of a run with one group. */
+  /// Returns the cluster of a run with one group.
   Cluster cluster() {
     return extension.cluster();
   }
 
-  /** Runs the simulation, and reports a failed check instead of throwing it. Call it only once. */
+  /// Runs the simulation, and reports a failed check instead of throwing it. Call it only once.
   public RunReport run() {
     return oneGroup == null ? runManyGroups() : oneGroup.run();
   }

@@ -36,15 +36,13 @@ import java.util.Objects;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Gives a cluster its {@link ClusterAge}. Each initial member gets a bootstrapped directory with an
- * empty log after a snapshot of the application's initial state. The library has no call that
- * advances its counters, so those are set by reflection.
- */
+/// Gives a cluster its [ClusterAge]. Each initial member gets a bootstrapped directory with an
+/// empty log after a snapshot of the application's initial state. The library has no call that
+/// advances its counters, so those are set by reflection.
 final class ClusterAger {
   private ClusterAger() {}
 
-  /** Writes the directories, before any node starts. The application must support snapshots. */
+  /// Writes the directories, before any node starts. The application must support snapshots.
   static void age(Cluster cluster, ClusterSettings settings) {
     cluster.onNodeOpened(node -> skipRequests(node, settings.age().requests()));
     try {
@@ -145,7 +143,7 @@ final class ClusterAger {
     replace.invoke(null, disk, Names.DIRECTORY, aged);
   }
 
-  /** Advances the numbers that a node, which has just opened, gives to its requests. */
+  /// Advances the numbers that a node, which has just opened, gives to its requests.
   private static void skipRequests(RaftNode<?, ?> node, long count) {
     try {
       Object runtime = field(node, "runtime").get(node);

@@ -14,10 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * A service that only makes its leader keep the date. It needs no state, because the simulator
- * derives each command's date from the log.
- */
+/// A service that only makes its leader keep the date. It needs no state, because the simulator
+/// derives each command's date from the log.
 public class DateKeepingService implements QueryableStateMachine<Command, Reply> {
   public static final CommandType<Boolean, Boolean> PING =
       CommandType.of("ping", Codec.bool(), Codec.bool());

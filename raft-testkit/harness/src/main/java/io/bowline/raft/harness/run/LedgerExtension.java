@@ -27,18 +27,16 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The settings and the stricter checks of a run with one group of the {@link Ledger}. The checks of
- * latency, cost and memory test Bowline, and assume the ledger's small commands.
- *
- * <p>A given schedule decides the settings by its faults, so that a failing run keeps them while it
- * is shrunk.
- */
+/// The settings and the stricter checks of a run with one group of the [Ledger]. The checks of
+/// latency, cost and memory test Bowline, and assume the ledger's small commands.
+///
+/// A given schedule decides the settings by its faults, so that a failing run keeps them while it
+/// is shrunk.
 final class LedgerExtension implements RunExtension {
-  /** In one run out of this many, the ledger keeps its state in a database. */
+  /// In one run out of this many, the ledger keeps its state in a database.
   private static final int DATABASE_ONE_IN = 4;
 
-  /** A database holds no writes, small ones, or ones that soon exhaust the host's budget. */
+  /// A database holds no writes, small ones, or ones that soon exhaust the host's budget.
   private static final int[] HELD_BATCH_BYTES = {0, 100, 100, 6 << 20};
 
   private final RunPlan plan;

@@ -1,4 +1,4 @@
-/** The kinds of run in a campaign, and their settings. Start with {@code CampaignRun}. */
+/// The kinds of run in a campaign, and their settings. Start with `CampaignRun`.
 @NullMarked
 package io.bowline.raft.harness.run;
 

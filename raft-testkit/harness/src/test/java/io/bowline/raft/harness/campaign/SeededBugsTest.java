@@ -14,10 +14,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests that the seeded bugs (patches that add deliberate defects for simulations to find) still
- * fit the sources: every patch must match exactly once and compile.
- */
+/// Tests that the seeded bugs (patches that add deliberate defects for simulations to find) still
+/// fit the sources: every patch must match exactly once and compile.
 class SeededBugsTest {
   private static final Path CATALOGUE = Path.of("seeded-bugs");
   private static final Path ROOT = Path.of("..", "..");
@@ -29,10 +27,8 @@ class SeededBugsTest {
     assertThat(SeededBugs.read(CATALOGUE)).hasSizeGreaterThanOrEqualTo(30);
   }
 
-  /**
-   * Applies and compiles every deliberate bug. Bugs that patch different files share one compiler
-   * run, because starting the compiler is slow.
-   */
+  /// Applies and compiles every deliberate bug. Bugs that patch different files share one compiler
+  /// run, because starting the compiler is slow.
   @Test
   @Tag("slow")
   void everyBugPatchMatchesTheSourceExactlyOnceAndCompiles() throws IOException {
@@ -126,7 +122,7 @@ class SeededBugsTest {
         "Z", "", "", List.of(), List.of(new SeededBug.Edit("m/A.java", find, "two")));
   }
 
-  /** Combines this JVM's module path and class path. */
+  /// Combines this JVM's module path and class path.
   private static String builtClasses() {
     String modules = System.getProperty("jdk.module.path");
     String classes = System.getProperty("java.class.path");

@@ -17,10 +17,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the shrinker with fake runs that fail according to a predicate, so the minimal plan is
- * known.
- */
+/// Tests the shrinker with fake runs that fail according to a predicate, so the minimal plan is
+/// known.
 @Tag("slow")
 class ShrinkerTest {
   private static final FaultSchedule RECORDED =
@@ -36,7 +34,7 @@ class ShrinkerTest {
 
   private final List<String> progressLines = new ArrayList<>();
 
-  /** Shrinks a fake run that fails the {@code LIVENESS} check whenever the rule holds. */
+  /// Shrinks a fake run that fails the `LIVENESS` check whenever the rule holds.
   private Shrinker.Shrunk shrink(Predicate<RunPlan> rule) {
     RunPlan plan = RunPlan.of(7);
     CampaignFailure found = new CampaignFailure(plan, "LIVENESS", 1, "found");

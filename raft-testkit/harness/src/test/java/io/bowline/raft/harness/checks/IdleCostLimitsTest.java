@@ -7,9 +7,9 @@ import io.bowline.raft.testkit.cluster.settings.NodeSettings;
 import io.bowline.raft.testkit.engine.Spent;
 import org.junit.jupiter.api.Test;
 
-/** Tests each resource limit of an idle node at and just above its boundary. */
+/// Tests each resource limit of an idle node at and just above its boundary.
 class IdleCostLimitsTest {
-  /** Limits for two seconds with two peers and a heartbeat interval of 100 ms. */
+  /// Limits for two seconds with two peers and a heartbeat interval of 100 ms.
   private final IdleCostLimits costs = limits();
 
   private static IdleCostLimits limits() {

@@ -12,17 +12,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that the classes and fields that {@link LeakChecks} names in strings still exist, because
- * renaming them does not update those strings.
- */
+/// Tests that the classes and fields that [LeakChecks] names in strings still exist, because
+/// renaming them does not update those strings.
 class LeakChecksNamesTest {
   private static final Path SOURCE =
       Path.of("src/main/java/io/bowline/raft/harness/checks/LeakChecks.java");
 
-  /**
-   * Matches a string literal that names a class, optionally followed by a nested class and a field.
-   */
+  /// Matches a string literal that names a class, optionally followed by a nested class and a
+  /// field.
   private static final Pattern NAME = Pattern.compile("\"([A-Z]\\w+)([$\\w]*)\\.?(\\w*)\"");
 
   @Test

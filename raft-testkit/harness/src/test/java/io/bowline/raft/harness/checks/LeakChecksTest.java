@@ -19,7 +19,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the leak checks accept a normal idle node and detect planted leaks. */
+/// Tests that the leak checks accept a normal idle node and detect planted leaks.
 class LeakChecksTest {
   private static final List<Integer> ALL = List.of(0, 1, 2);
 
@@ -35,7 +35,7 @@ class LeakChecksTest {
     simulation.run(Duration.ofSeconds(5));
   }
 
-  /** Follows a chain of fields from the first node by reflection. */
+  /// Follows a chain of fields from the first node by reflection.
   private Object readFieldPath(String... fields) throws ReflectiveOperationException {
     Object found = Objects.requireNonNull(cluster.node(0).node());
     for (String name : fields) {
@@ -94,10 +94,8 @@ class LeakChecksTest {
     assertThat(leak()).contains("NodeLoop.early has 65537 bytes");
   }
 
-  /**
-   * The leak checks find counters by field name, so without this test a renamed field would
-   * silently go unchecked.
-   */
+  /// The leak checks find counters by field name, so without this test a renamed field would
+  /// silently go unchecked.
   @Test
   void everyCheckedCounterFieldExists() {
     RaftNode<?, ?> leader = Objects.requireNonNull(cluster.node(cluster.leaderSlot()).node());

@@ -7,11 +7,11 @@ import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
-/** Assertions on failed checks. */
+/// Assertions on failed checks.
 public final class Violations {
   private Violations() {}
 
-  /** Asserts that the action fails the named check. */
+  /// Asserts that the action fails the named check.
   public static void assertViolation(String check, ThrowingCallable wrong) {
     assertThat(catchThrowable(wrong))
         .isInstanceOfSatisfying(

@@ -7,7 +7,7 @@ import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import picocli.CommandLine;
 
-/** The exit code and captured output of a command. */
+/// The exit code and captured output of a command.
 public record CommandOutput(int exit, String out, String err) {
   public static CommandOutput of(String... args) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();

@@ -17,10 +17,8 @@ class HuntCommandTest {
 
   @TempDir Path temp;
 
-  /**
-   * Uses a quickly detected bug, in which a node votes for every candidate. The second run reuses
-   * the saved result.
-   */
+  /// Uses a quickly detected bug, in which a node votes for every candidate. The second run reuses
+  /// the saved result.
   @Test
   @Tag("long")
   void detectsBugAndReusesSavedResult() throws IOException {
@@ -43,10 +41,8 @@ class HuntCommandTest {
         "hunt", "--root", ROOT, "--only", "E8", "--results", results.toString());
   }
 
-  /**
-   * Z1 is swapped into the worker, and must be gone when the harmless Z2 runs. Z3 adds a field, so
-   * it needs a JVM of its own.
-   */
+  /// Z1 is swapped into the worker, and must be gone when the harmless Z2 runs. Z3 adds a field, so
+  /// it needs a JVM of its own.
   @Test
   @Tag("long")
   void detectsEachBugOnItsOwnAndContinuesAMissWithAHigherLimit() throws IOException {

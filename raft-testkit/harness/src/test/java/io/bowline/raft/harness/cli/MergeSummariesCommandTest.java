@@ -13,10 +13,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests splitting a range of simulation seeds into parts, and merging the summaries that the parts
- * write.
- */
+/// Tests splitting a range of simulation seeds into parts, and merging the summaries that the parts
+/// write.
 class MergeSummariesCommandTest {
   @TempDir Path summaries;
 

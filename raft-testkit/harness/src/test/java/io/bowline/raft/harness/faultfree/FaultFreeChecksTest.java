@@ -21,7 +21,7 @@ import java.time.Duration;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the checks of fault-free phases detect violations and accept correct behaviour. */
+/// Tests that the checks of fault-free phases detect violations and accept correct behaviour.
 class FaultFreeChecksTest {
   private static final Duration FAST_REPLY = Duration.ofMillis(1);
   private static final Duration HEARTBEAT = Duration.ofMillis(100);
@@ -209,7 +209,7 @@ class FaultFreeChecksTest {
         FailureKind.OVERRUN, "CALM_KEEPS_UP", () -> simulation.run(Duration.ofSeconds(5)));
   }
 
-  /** The replica keeps up with the log, and no query reveals the damage that it must heal. */
+  /// The replica keeps up with the log, and no query reveals the damage that it must heal.
   @Test
   void phaseDoesNotStartWhileADatabaseWouldFailQueries() {
     cluster.service().useSimulatedDatabase(0);

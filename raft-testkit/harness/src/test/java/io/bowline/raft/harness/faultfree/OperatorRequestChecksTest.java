@@ -20,10 +20,8 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that the simulator's checks on operator requests and removed nodes can fail. Each test
- * injects a fault without telling the checks, so that its effect looks like a bug in the node.
- */
+/// Tests that the simulator's checks on operator requests and removed nodes can fail. Each test
+/// injects a fault without telling the checks, so that its effect looks like a bug in the node.
 class OperatorRequestChecksTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
 

@@ -14,7 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests the fault-free checks with a follower that drops entries because its buffer is full. */
+/// Tests the fault-free checks with a follower that drops entries because its buffer is full.
 class ReceiveBufferScenarioTest {
   private static final long MILLI = 1_000_000;
   private static final int LEADER = 0;
@@ -39,7 +39,7 @@ class ReceiveBufferScenarioTest {
     cluster.faultFreePhases().end();
   }
 
-  /** Returns a node that buffers 8 KiB, has a slow disk, and is the last to campaign. */
+  /// Returns a node that buffers 8 KiB, has a slow disk, and is the last to campaign.
   private static NodeSettings smallFollower() {
     return new NodeSettings(
         100 * MILLI,

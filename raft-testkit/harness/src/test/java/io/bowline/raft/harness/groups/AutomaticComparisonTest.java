@@ -35,11 +35,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests, on simulated hosts, when replicas compare their states unasked, and what that costs. */
+/// Tests, on simulated hosts, when replicas compare their states unasked, and what that costs.
 class AutomaticComparisonTest {
   private static final int DAY_SECONDS = 86_400;
 
-  /** Makes a day of heartbeats cheap. */
+  /// Makes a day of heartbeats cheap.
   private static final RaftConfig SLOW_TIMERS =
       RaftConfig.builder()
           .heartbeatInterval(Duration.ofMinutes(1))
@@ -58,7 +58,7 @@ class AutomaticComparisonTest {
   private int maxOpenCopies;
   private DamageCluster cluster;
 
-  /** How long each scan in the background takes. */
+  /// How long each scan in the background takes.
   private int scanSeconds;
 
   private IntToLongFunction replyError = _ -> 0;
@@ -69,7 +69,7 @@ class AutomaticComparisonTest {
     long count;
     long capturedCount;
 
-    /** Stored, but in no reply. */
+    /// Stored, but in no reply.
     long row;
 
     Counter(State state, GroupId group, int slot) {
@@ -175,7 +175,7 @@ class AutomaticComparisonTest {
     cluster.simulation.run(Duration.ofSeconds(seconds));
   }
 
-  /** Writes to all groups at once, always in the same order. */
+  /// Writes to all groups at once, always in the same order.
   private void writeToAllGroups() {
     cluster.simulation.run(() -> {
       for (GroupId group : cluster.groups.keySet()) {

@@ -27,18 +27,16 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/**
- * Five simulated hosts under autopilot, numbered from 1, of which the first three are listed.
- * {@link DamageCluster#GROUP} is the root group, and any other group is placed.
- */
+/// Five simulated hosts under autopilot, numbered from 1, of which the first three are listed.
+/// [DamageCluster#GROUP] is the root group, and any other group is placed.
 final class AutopilotCluster {
   final DamageCluster hosts;
   final String[] lists = new String[5];
 
-  /** The groups whose data a host has asked its application to delete. */
+  /// The groups whose data a host has asked its application to delete.
   final List<GroupId> destroyed = new ArrayList<>();
 
-  /** The host directory that was opened last. */
+  /// The host directory that was opened last.
   HostDirectory lastDirectory;
 
   UnaryOperator<AutopilotConfig> settings = config -> config;
@@ -55,7 +53,7 @@ final class AutopilotCluster {
         .collect(Collectors.joining("\n"));
   }
 
-  /** Gives all hosts a new list. */
+  /// Gives all hosts a new list.
   void list(int... numbers) {
     Arrays.fill(lists, listOf(numbers));
   }
@@ -64,14 +62,14 @@ final class AutopilotCluster {
     return hosts.machines.get(number - 1);
   }
 
-  /** Stops a host, and mounts an empty volume. */
+  /// Stops a host, and mounts an empty volume.
   void wipe(int number) {
     SimulatedDisk empty = SimulatedDisk.standalone(new Prng(number));
     host(number).crash();
     host(number).disk.replaceWith(empty);
   }
 
-  /** Starts or restarts hosts, always in the same way. */
+  /// Starts or restarts hosts, always in the same way.
   void start(int... numbers) {
     for (int number : numbers) {
       Machine machine = host(number);
@@ -82,7 +80,7 @@ final class AutopilotCluster {
     }
   }
 
-  /** Opens a running host's directory and groups. */
+  /// Opens a running host's directory and groups.
   void open(int number) {
     Machine machine = host(number);
     GroupFactory factory =
@@ -115,7 +113,7 @@ final class AutopilotCluster {
     return hosts.get(host(number).node(GROUP).admin().within(Duration.ofSeconds(10))::bootstrap);
   }
 
-  /** Starts the first three hosts, and forms the root group. */
+  /// Starts the first three hosts, and forms the root group.
   AutopilotCluster form() {
     start(1, 2, 3);
     assertThat(bootstrap(1)).isInstanceOf(MembershipOutcome.Done.class);
@@ -143,7 +141,7 @@ final class AutopilotCluster {
     return leaderStatus(GROUP).membership();
   }
 
-  /** Returns the root group's members, with learners in brackets, as in {@code n1 n2 n3 (n4)}. */
+  /// Returns the root group's members, with learners in brackets, as in `n1 n2 n3 (n4)`.
   String members() {
     List<Member> members = membership().members();
     return members.stream()

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests how autopilot forms a root group, and keeps its members in line with the list of hosts. */
+/// Tests how autopilot forms a root group, and keeps its members in line with the list of hosts.
 class AutopilotTest {
   private final AutopilotCluster cluster = new AutopilotCluster(Layout.GROUP_DIRECTORY, 1);
 

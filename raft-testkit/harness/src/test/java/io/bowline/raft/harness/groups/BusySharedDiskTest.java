@@ -22,15 +22,13 @@ import java.util.concurrent.Executor;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that a long queue of a shared log is told from a stalled or full disk, and from a disk that
- * is slower than the others. The state is in a database whose calls wait for the log. The election
- * timeout is one second.
- */
+/// Tests that a long queue of a shared log is told from a stalled or full disk, and from a disk
+/// that is slower than the others. The state is in a database whose calls wait for the log. The
+/// election timeout is one second.
 class BusySharedDiskTest {
   private static final int GROUPS = 8;
 
-  /** Over half of a block, so that the writes of two groups never share one. */
+  /// Over half of a block, so that the writes of two groups never share one.
   private static final String LARGE_COMMAND = "x".repeat(2_200_000);
 
   private static final GroupId BYSTANDER = DamageCluster.GROUP;
@@ -103,7 +101,7 @@ class BusySharedDiskTest {
     assertThat(cluster.get(leader.node(BYSTANDER)::status).leader()).isNotNull();
   }
 
-  /** Another disk is as busy, so no quorum stores the entry sooner and only the stall counts. */
+  /// Another disk is as busy, so no quorum stores the entry sooner and only the stall counts.
   @Test
   void diskThatStallsInALongQueueLosesTheLeadershipAfterOneAndAHalfTimeouts() {
     Machine leader = cluster.leader(BYSTANDER);
@@ -164,7 +162,7 @@ class BusySharedDiskTest {
     }
   }
 
-  /** Delays the fsync of each block of the log. */
+  /// Delays the fsync of each block of the log.
   private final class DelayedDisk extends ForwardingDisk {
     private final int slot;
 

@@ -10,16 +10,14 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 
-/**
- * The kinds of stored bytes that a test can corrupt in a {@link DamageCluster}. They are located by
- * the layouts in docs/design/formats.md, independently of the code that reads them.
- */
+/// The kinds of stored bytes that a test can corrupt in a [DamageCluster]. They are located by the
+/// layouts in docs/design/formats.md, independently of the code that reads them.
 enum ByteKind {
   SEGMENT_HEADER,
   BLOCK_HEADER,
-  /** An applied entry that no snapshot covers. */
+  /// An applied entry that no snapshot covers.
   ENTRY,
-  /** An entry that the newest snapshot covers. */
+  /// An entry that the newest snapshot covers.
   DEAD_BYTES,
   FOOTER,
   NEWEST_SNAPSHOT,
@@ -35,7 +33,7 @@ enum ByteKind {
   private static final int BALLOT_RECORD = 5;
   private static final int PEER_RECORD = 8;
 
-  /** The position of one byte. */
+  /// The position of one byte.
   record Location(Path file, int offset) {}
 
   boolean existsIn(Layout layout) {
@@ -120,7 +118,7 @@ enum ByteKind {
         .toList();
   }
 
-  /** Returns a file's content with one character per byte. */
+  /// Returns a file's content with one character per byte.
   static String text(SimulatedDisk disk, Path path) {
     SimulatedFile file = Objects.requireNonNull(disk.fileAt(path));
     byte[] bytes = new byte[(int) file.size()];

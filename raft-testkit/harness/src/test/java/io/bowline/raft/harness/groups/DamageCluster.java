@@ -55,13 +55,11 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Simulated hosts whose stored bytes a test can corrupt. Every group has a voter on every host.
- * Each state that a replica applies or restores is checked against the other replicas, so wrong
- * data fails the test at once.
- */
+/// Simulated hosts whose stored bytes a test can corrupt. Every group has a voter on every host.
+/// Each state that a replica applies or restores is checked against the other replicas, so wrong
+/// data fails the test at once.
 final class DamageCluster {
-  /** The group whose bytes {@link Machine#flip} corrupts. */
+  /// The group whose bytes [Machine#flip] corrupts.
   static final GroupId GROUP = GroupId.of("g0");
 
   static final String DEAD_COMMAND = "covered by a snapshot";
@@ -91,10 +89,10 @@ final class DamageCluster {
   BiFunction<ReferenceGroup, Integer, StateMachine<String, Long>> stateMachines =
       HashingStateMachine::new;
 
-  /** The highest count that a write to each group has returned. */
+  /// The highest count that a write to each group has returned.
   private final Map<GroupId, Long> acknowledged = new TreeMap<>();
 
-  /** Creates three stopped hosts with two groups. */
+  /// Creates three stopped hosts with two groups.
   DamageCluster(long seed, Layout layout) {
     this(seed, layout, 3, 2);
   }
@@ -111,7 +109,7 @@ final class DamageCluster {
     }
   }
 
-  /** Bootstraps the groups, and writes until every host stores every {@link ByteKind}. */
+  /// Bootstraps the groups, and writes until every host stores every [ByteKind].
   DamageCluster startAndFill() {
     machines.forEach(Machine::start);
     awaitHealthy();
@@ -136,7 +134,7 @@ final class DamageCluster {
     machines.forEach(machine -> get(() -> machine.node(GROUP).snapshot()));
   }
 
-  /** Commits a command, and checks that the group has lost no earlier write. */
+  /// Commits a command, and checks that the group has lost no earlier write.
   void write(GroupId group, String command) {
     await(
         "a write to " + group + " commits",
@@ -151,7 +149,7 @@ final class DamageCluster {
         });
   }
 
-  /** Opens a client of {@link #GROUP} with default settings, in the slot after the hosts. */
+  /// Opens a client of [#GROUP] with default settings, in the slot after the hosts.
   RaftClient<String, Long> openClient() {
     return openClient(GROUP, machines.stream().map(one -> Names.address(one.slot)).toList());
   }
@@ -176,14 +174,14 @@ final class DamageCluster {
     return acknowledged.getOrDefault(group, 0L);
   }
 
-  /** Waits for the group to have a leader. */
+  /// Waits for the group to have a leader.
   Machine leader(GroupId group) {
     Predicate<Machine> leads = machine -> machine.runs(group) && machine.node(group).isLeader();
     await(group + " has a leader", () -> machines.stream().anyMatch(leads));
     return machines.stream().filter(leads).findFirst().orElseThrow();
   }
 
-  /** Writes to every group, and waits until each host has a voter that has applied the write. */
+  /// Writes to every group, and waits until each host has a voter that has applied the write.
   void awaitHealthy() {
     for (GroupId group : groups.keySet()) {
       write(group, "probe " + acknowledged(group));
@@ -205,7 +203,7 @@ final class DamageCluster {
     }
   }
 
-  /** Makes an asynchronous call, and runs the simulation until it completes. */
+  /// Makes an asynchronous call, and runs the simulation until it completes.
   <T> T get(Supplier<CompletableFuture<T>> call) {
     List<CompletableFuture<T>> result = new ArrayList<>();
     simulation.run(() -> result.add(call.get()));
@@ -217,10 +215,8 @@ final class DamageCluster {
     return Path.of("/data", layout == Layout.HOST_DIRECTORY ? "host" : group.value());
   }
 
-  /**
-   * A test's database outlives a killed process, whose node never closes. Each node therefore gets
-   * an object of its own, as a new process would.
-   */
+  /// A test's database outlives a killed process, whose node never closes. Each node therefore gets
+  /// an object of its own, as a new process would.
   @SuppressWarnings("unchecked") // the proxy has all interfaces of the machine
   private static StateMachine<String, Long> reopened(StateMachine<String, Long> machine) {
     if (!(machine instanceof DurableState)) {
@@ -242,14 +238,14 @@ final class DamageCluster {
             });
   }
 
-  /** A disk and the process that uses it. */
+  /// A disk and the process that uses it.
   final class Machine {
     final int slot;
     final NodeId id;
     final SimulatedDisk disk;
     final DiskTiming timing;
 
-    /** Why the latest attempt to open the directories failed, or null if it succeeded. */
+    /// Why the latest attempt to open the directories failed, or null if it succeeded.
     @Nullable RaftException refusal;
 
     private final Map<GroupId, NodeStatus> lastStatus = new TreeMap<>();
@@ -271,20 +267,20 @@ final class DamageCluster {
       network.listen(address, slot);
     }
 
-    /** Stops the process, and takes over an address for the next one. */
+    /// Stops the process, and takes over an address for the next one.
     void moveTo(String newAddress) {
       crash();
       address = newAddress;
       network.listen(address, slot);
     }
 
-    /** Starts a process and opens its groups. */
+    /// Starts a process and opens its groups.
     void start() {
       boot();
       open();
     }
 
-    /** Starts a process that has opened no directory yet. */
+    /// Starts a process that has opened no directory yet.
     void boot() {
       crash();
       life = new ProcessLifetime(slot, ++boots);
@@ -309,7 +305,7 @@ final class DamageCluster {
       attempt(() -> host = builder.open());
     }
 
-    /** Opens the groups that are not open yet. The first process bootstraps them. */
+    /// Opens the groups that are not open yet. The first process bootstraps them.
     void open() {
       refusal = null;
       if (layout == Layout.HOST_DIRECTORY && hostDirectory == null) {
@@ -332,7 +328,7 @@ final class DamageCluster {
       }
     }
 
-    /** Starts a process on an empty disk, with a replica that waits to be added to the group. */
+    /// Starts a process on an empty disk, with a replica that waits to be added to the group.
     void join(GroupId group) {
       boot();
       if (layout == Layout.HOST_DIRECTORY) {
@@ -359,7 +355,7 @@ final class DamageCluster {
       return builder;
     }
 
-    /** Runs a blocking call in the process, and stores its exception in {@link #refusal}. */
+    /// Runs a blocking call in the process, and stores its exception in [#refusal].
     void attempt(HostCall call) {
       simulation.run(() -> {
         try {
@@ -382,7 +378,7 @@ final class DamageCluster {
       }
     }
 
-    /** Flips one bit of the given kind, whether or not the process runs. Returns its locations. */
+    /// Flips one bit of the given kind, whether or not the process runs. Returns its locations.
     List<ByteKind.Location> flip(ByteKind kind) {
       Path snapshots = directory(GROUP).resolve("snapshots");
       if (layout == Layout.HOST_DIRECTORY) {
@@ -396,7 +392,7 @@ final class DamageCluster {
       return locations;
     }
 
-    /** Returns the replica's incarnation as of the last {@link DamageCluster#awaitHealthy}. */
+    /// Returns the replica's incarnation as of the last [DamageCluster#awaitHealthy].
     Incarnation incarnation(GroupId group) {
       return Objects.requireNonNull(lastStatus.get(group)).incarnation();
     }

@@ -43,7 +43,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests how replicas find, survive and heal errors of their databases. */
+/// Tests how replicas find, survive and heal errors of their databases.
 @Tag("slow")
 class DamagedDatabaseTest {
   private static final int INTERVAL_BYTES = 30_000;
@@ -51,7 +51,7 @@ class DamagedDatabaseTest {
 
   private static final String BAD_SECTOR = "a bad sector";
 
-  /** Starts a key that is unreadable on the replicas whose slots follow. */
+  /// Starts a key that is unreadable on the replicas whose slots follow.
   private static final String BAD_KEY = "bad on ";
 
   private final Map<Integer, SimulatedDatabase<String, Long>> databases = new TreeMap<>();
@@ -69,16 +69,16 @@ class DamagedDatabaseTest {
   private boolean failsEveryRestore;
   private int failedRestores;
 
-  /** The count at which {@code apply} reports corruption, whatever the database. */
+  /// The count at which `apply` reports corruption, whatever the database.
   private long poisonedCount = -1;
 
-  /** The slot whose {@code apply} throws at the first command after its database is recreated. */
+  /// The slot whose `apply` throws at the first command after its database is recreated.
   private int failsToReplay = -1;
 
-  /** By slot, an error that the next call of {@code apply} throws. */
+  /// By slot, an error that the next call of `apply` throws.
   private final Map<Integer, StorageException> nextErrors = new TreeMap<>();
 
-  /** A state whose snapshots take a while to write and to send. */
+  /// A state whose snapshots take a while to write and to send.
   private final class PaddedState implements Replica<String, Long>, Snapshottable {
     private final HashingStateMachine state;
     private final int slot;

@@ -32,7 +32,7 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Measures what dates cost three simulated hosts, in virtual time and in messages. */
+/// Measures what dates cost three simulated hosts, in virtual time and in messages.
 class DateCostTest {
   private static final long ROUND_TRIP_NANOS = 40_000_000;
 
@@ -43,13 +43,13 @@ class DateCostTest {
             simulation, new NetworkSettings(true, ROUND_TRIP_NANOS / 2, 1, 16 << 20), 3);
     final List<SimulatedMachine> machines = new ArrayList<>();
 
-    /** The replicas of the first group, by slot. */
+    /// The replicas of the first group, by slot.
     final List<RaftNode<Command, Reply>> nodes = new ArrayList<>();
 
     boolean hasHostMessages = true;
     long clockRequests;
 
-    /** From the latest election to the commit of a write that was proposed at that moment. */
+    /// From the latest election to the commit of a write that was proposed at that moment.
     long firstWriteNanos;
 
     Hosts start(int groups, boolean usesDates) throws RaftException {

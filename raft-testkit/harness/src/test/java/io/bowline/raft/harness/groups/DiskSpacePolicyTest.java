@@ -34,13 +34,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests what replicas with databases delete, keep and report when their volumes are tight. */
+/// Tests what replicas with databases delete, keep and report when their volumes are tight.
 @Tag("slow")
 class DiskSpacePolicyTest {
   private static final int STATE_BYTES = 4 << 20;
   private static final int INTERVAL_BYTES = 30_000;
 
-  /** Snapshots leave two segments free. */
+  /// Snapshots leave two segments free.
   private static final long LOG_RESERVE_BYTES = 2L * (64 << 10);
 
   private final Map<Integer, SimulatedDatabase<String, Long>> databases = new TreeMap<>();
@@ -143,7 +143,7 @@ class DiskSpacePolicyTest {
             });
   }
 
-  /** Leaves room for this multiple of the state's size. */
+  /// Leaves room for this multiple of the state's size.
   private void leaveFree(Machine machine, double states) {
     capacities.put(
         machine.slot, machine.disk.bytes() + LOG_RESERVE_BYTES + (long) (states * STATE_BYTES));
@@ -185,7 +185,7 @@ class DiskSpacePolicyTest {
     return cluster.get(machine.node(GROUP)::status);
   }
 
-  /** Returns the last error of each kind of failing work. */
+  /// Returns the last error of each kind of failing work.
   private Map<String, String> failures(Machine machine) {
     return status(machine).service().failures().stream()
         .collect(Collectors.toMap(ServiceStatus.Failure::work, ServiceStatus.Failure::lastError));
@@ -213,7 +213,7 @@ class DiskSpacePolicyTest {
     assertThat(restores).isZero();
   }
 
-  /** A new snapshot would wait for the log, and the log waits for the space of the copy. */
+  /// A new snapshot would wait for the log, and the log waits for the space of the copy.
   @ParameterizedTest
   @CsvSource({
     "GROUP_DIRECTORY, false, false",

@@ -15,12 +15,12 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The leader's disk is too full for an entry, and the followers' disks fill a moment later. */
+/// The leader's disk is too full for an entry, and the followers' disks fill a moment later.
 @Tag("slow")
 class DisksFillTogetherTest {
   private static final String COMMAND = "x".repeat(100_000);
 
-  /** A follower with a delay stores the entry, and has not noticed that its disk is full. */
+  /// A follower with a delay stores the entry, and has not noticed that its disk is full.
   @ParameterizedTest
   @CsvSource({"0,0", "0,20", "20,0", "20,20", "20,250", "250,250", "20,3000", "3000,3000"})
   void leaderServesReadsAndWritesResume(int firstDelayMillis, int secondDelayMillis) {

@@ -25,10 +25,8 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that replication fills links with a long round trip, with default settings. The results are
- * bytes and round trips in virtual time, so they do not depend on the machine.
- */
+/// Tests that replication fills links with a long round trip, with default settings. The results
+/// are bytes and round trips in virtual time, so they do not depend on the machine.
 @Tag("slow")
 class DistantLinkTest {
   private static final Duration ROUND_TRIP = Duration.ofMillis(160);
@@ -38,7 +36,7 @@ class DistantLinkTest {
   private final DamageCluster cluster = new DamageCluster(1, Layout.GROUP_DIRECTORY, 3, 1);
   private int paddingBytes;
 
-  /** Pads the snapshots of a small state. */
+  /// Pads the snapshots of a small state.
   private final class PaddedState implements StateMachine<String, Long>, Snapshottable {
     private final HashingStateMachine state;
 
@@ -72,7 +70,7 @@ class DistantLinkTest {
     }
   }
 
-  /** Counts the entry and snapshot bytes for one machine, and times them until its last reply. */
+  /// Counts the entry and snapshot bytes for one machine, and times them until its last reply.
   private final class Meter implements SimulatedNetwork.SendListener {
     private final Machine receiver;
     private final Class<? extends Message> replyType;

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the comparison of replies and states on simulated hosts with the default settings. */
+/// Tests the comparison of replies and states on simulated hosts with the default settings.
 class DivergenceTest {
   private DamageCluster cluster = new DamageCluster(1, Layout.HOST_DIRECTORY, 3, 1);
   private final List<RaftEvent> events = new ArrayList<>();
@@ -45,7 +45,7 @@ class DivergenceTest {
   private int reportsSent;
   private int raftMessagesSent;
 
-  /** What the replica in a slot adds to each reply. */
+  /// What the replica in a slot adds to each reply.
   private IntToLongFunction replyError = _ -> 0;
 
   private final class Counter
@@ -262,7 +262,7 @@ class DivergenceTest {
     assertThat(reportsSent).isZero();
   }
 
-  /** Hashes all states while commands precede and follow the no-op in the same batch. */
+  /// Hashes all states while commands precede and follow the no-op in the same batch.
   private List<Outcome<StateHash>> hashStates() {
     RaftNode<String, Long> leader = leader();
     long after = cluster.get(leader::status).lastIndex();

@@ -21,13 +21,13 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@link RaftHost#drain} on simulated hosts, whose groups have quiesced. */
+/// Tests [RaftHost#drain] on simulated hosts, whose groups have quiesced.
 class DrainHostTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private DamageCluster cluster = new DamageCluster(1, Layout.HOST_DIRECTORY, 3, 6);
 
-  /** Returns the leader of {@link DamageCluster#GROUP}. */
+  /// Returns the leader of [DamageCluster#GROUP].
   private Machine start() {
     cluster.machines.forEach(Machine::start);
     cluster.awaitHealthy();

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** A durable state machine. A test keeps the instance across restarts, as if it were a database. */
+/// A durable state machine. A test keeps the instance across restarts, as if it were a database.
 final class DurableHashingStateMachine implements StateMachine<String, Long>, DurableState {
   private final HashingStateMachine state;
   private final Map<byte[], StateRecord> records = new TreeMap<>(Arrays::compare);

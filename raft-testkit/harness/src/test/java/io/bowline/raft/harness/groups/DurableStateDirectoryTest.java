@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests what a durable state machine relies on in the data directory after a stop. */
+/// Tests what a durable state machine relies on in the data directory after a stop.
 class DurableStateDirectoryTest {
   private static SnapshotFiles snapshots(Machine machine, Path directory) throws IOException {
     Disk disk = machine.disk.process();

@@ -39,10 +39,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests a leader that applies committed entries while its own fsync stalls. The election timeout is
- * one second.
- */
+/// Tests a leader that applies committed entries while its own fsync stalls. The election timeout
+/// is one second.
 class EarlyApplyTest {
   private static final int MIB = 1 << 20;
 
@@ -52,7 +50,7 @@ class EarlyApplyTest {
     OTHER_DATABASE
   }
 
-  /** Ends its batch after each command, as a database does after a large write. */
+  /// Ends its batch after each command, as a database does after a large write.
   private record Counter(HashingStateMachine state)
       implements Replica<String, Long>, Snapshottable {
     @Override
@@ -110,7 +108,7 @@ class EarlyApplyTest {
   private Runnable onUnlock = () -> {};
   private DamageCluster cluster;
 
-  /** Leads every group at first. */
+  /// Leads every group at first.
   private Machine leader;
 
   static Stream<Arguments> setUps() {
@@ -195,7 +193,7 @@ class EarlyApplyTest {
     assertRestartsWith(count);
   }
 
-  /** Otherwise a node that opens the same state machine would apply the held entries again. */
+  /// Otherwise a node that opens the same state machine would apply the held entries again.
   @Test
   void directoryStaysLockedUntilTheHeldWritesAreWritten() {
     start(Layout.GROUP_DIRECTORY, State.HOLDING_DATABASE, 1);
@@ -388,7 +386,7 @@ class EarlyApplyTest {
     acknowledgeUnstoredWrites();
   }
 
-  /** The write commits while the disk has space, but has to wait for a membership entry. */
+  /// The write commits while the disk has space, but has to wait for a membership entry.
   @Test
   void fullLeaderAppliesNothingEarly() {
     start(Layout.GROUP_DIRECTORY, State.HOLDING_DATABASE, 1);
@@ -441,7 +439,7 @@ class EarlyApplyTest {
     }
   }
 
-  /** Each command is one part of its group's batch. Those beyond the bound wait for the log. */
+  /// Each command is one part of its group's batch. Those beyond the bound wait for the log.
   @Test
   void heldWritesShareOneBoundAlsoWithinABatch() {
     heldBatchBytes = 3 * MIB;
@@ -526,7 +524,7 @@ class EarlyApplyTest {
 
   private record DatabaseContent(long heldBytes, long count) {}
 
-  /** Inspects the database that the leader's ended node has left. */
+  /// Inspects the database that the leader's ended node has left.
   private DatabaseContent database() {
     SimulatedDatabase<String, Long> database = leadersDatabase();
     try {
@@ -536,10 +534,8 @@ class EarlyApplyTest {
     }
   }
 
-  /**
-   * Stalls the leader's fsync of one write. A second write, which needs a new segment, stays in its
-   * queue. Returns the count of commands that the second one was acknowledged with.
-   */
+  /// Stalls the leader's fsync of one write. A second write, which needs a new segment, stays in
+  /// its queue. Returns the count of commands that the second one was acknowledged with.
   private long acknowledgeUnstoredWrites() {
     stall();
     var first = propose(GROUP, "first");

@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests that retried work appears in a node's status while it fails, and only then. */
+/// Tests that retried work appears in a node's status while it fails, and only then.
 class FailingWorkTest {
   private final DamageCluster cluster = new DamageCluster(1, Layout.GROUP_DIRECTORY, 3, 1);
   private boolean failsSnapshots;

@@ -15,7 +15,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests clients whose only address is that of a host that is not a member of their group. */
+/// Tests clients whose only address is that of a host that is not a member of their group.
 class GroupLocatorTest {
   private final AutopilotCluster cluster = new AutopilotCluster(Layout.HOST_DIRECTORY, 2);
   private final GroupId group = cluster.hosts.groups.keySet().stream().skip(1).toList().getFirst();

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the offline commands disaster, renew and restore on simulated host directories. */
+/// Tests the offline commands disaster, renew and restore on simulated host directories.
 class HostRecoveryTest {
   private static final GroupId OTHER = GroupId.of("g1");
 

@@ -9,7 +9,7 @@ import io.bowline.raft.model.MembershipOutcome;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Tests the leader that a learner reports. Operators' tools take it as proof of a majority. */
+/// Tests the leader that a learner reports. Operators' tools take it as proof of a majority.
 class LearnerStatusTest {
   @Test
   void learnerNamesTheLeaderOfAnIdleGroupButNotADeadOne() {

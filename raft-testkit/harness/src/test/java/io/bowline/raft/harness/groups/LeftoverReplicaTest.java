@@ -13,7 +13,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests what a replica costs when its host has missed the destruction of its group. */
+/// Tests what a replica costs when its host has missed the destruction of its group.
 class LeftoverReplicaTest {
   private final AutopilotCluster cluster = new AutopilotCluster(Layout.HOST_DIRECTORY, 13);
   private long hostMessages;

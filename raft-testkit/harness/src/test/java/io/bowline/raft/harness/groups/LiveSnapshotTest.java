@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests, on simulated hosts, snapshots that read the live state because they are not isolated. */
+/// Tests, on simulated hosts, snapshots that read the live state because they are not isolated.
 class LiveSnapshotTest {
   private static final int LARGE = 1 << 20;
 
@@ -38,7 +38,7 @@ class LiveSnapshotTest {
   private DamageCluster cluster;
   private Machine leader;
 
-  /** Writes what follows the count. */
+  /// Writes what follows the count.
   private StateSnapshot padding = _ -> {};
 
   private int pauses;
@@ -107,7 +107,7 @@ class LiveSnapshotTest {
     leader = cluster.leader(GROUP);
   }
 
-  /** Applies a command before and after a snapshot, while the leader's log can store neither. */
+  /// Applies a command before and after a snapshot, while the leader's log can store neither.
   private CompletableFuture<SnapshotOutcome> snapshotBetweenUnstoredCommands(int bytes) {
     padding = out -> out.write(new byte[bytes]);
     leader.timing.stallUntil(Long.MAX_VALUE / 2);

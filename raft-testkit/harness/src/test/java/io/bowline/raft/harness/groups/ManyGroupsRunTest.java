@@ -18,10 +18,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Runs a few seeds of the multi-group simulation. Use {@code -Dgroups.seeds=FIRST-LAST} to choose
- * the seeds and {@code -Dgroups.trace=FILE} to write a trace.
- */
+/// Runs a few seeds of the multi-group simulation. Use `-Dgroups.seeds=FIRST-LAST` to choose the
+/// seeds and `-Dgroups.trace=FILE` to write a trace.
 class ManyGroupsRunTest {
   @Test
   @Tag("long")
@@ -67,7 +65,7 @@ class ManyGroupsRunTest {
     assertThatNoException().isThrownBy(new ManyGroupsRun(new Simulation(1))::runWithHungHost);
   }
 
-  /** With this seed, a connection to the killed host would end after the groups have quiesced. */
+  /// With this seed, a connection to the killed host would end after the groups have quiesced.
   @Test
   @Tag("slow")
   void lateResetOfAKilledHostsConnectionIsNoFalseAlarm() {

@@ -53,14 +53,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests groups whose databases are the only local copies of their compacted entries. */
+/// Tests groups whose databases are the only local copies of their compacted entries.
 @Tag("slow")
 class MetadataSnapshotTest {
   private static final int STATE_BYTES = 1 << 20;
   private static final int INTERVAL_BYTES = 30_000;
   private static final int INTERVALS_PER_TENTH = 20;
 
-  /** Ten times the bytes that {@link #writeIntervals} writes for {@link #INTERVALS_PER_TENTH}. */
+  /// Ten times the bytes that [#writeIntervals] writes for [#INTERVALS_PER_TENTH].
   private static final long LARGE_BYTES = 10L * INTERVALS_PER_TENTH * 3 * INTERVAL_BYTES / 2;
 
   private final Map<Integer, SimulatedDatabase<String, Long>> databases = new TreeMap<>();
@@ -78,7 +78,7 @@ class MetadataSnapshotTest {
   private long freeBytes = Long.MAX_VALUE;
   private Runnable duringCopy = () -> {};
 
-  /** A state that is much larger than the snapshot interval. */
+  /// A state that is much larger than the snapshot interval.
   private record LargeState(
       HashingStateMachine state, BooleanSupplier failsToWrite, Runnable onWritten)
       implements Replica<String, Long>, Snapshottable {
@@ -292,7 +292,7 @@ class MetadataSnapshotTest {
     assertThat(restores).isOne();
   }
 
-  /** Stops a member, and writes a tenth of the size that the databases report. */
+  /// Stops a member, and writes a tenth of the size that the databases report.
   private Machine missATenth(Machine absent) {
     reportsLargeSize = true;
     absent.crash();
@@ -436,7 +436,7 @@ class MetadataSnapshotTest {
     assertThat(files(leader).kept()).isEqualTo(kept);
   }
 
-  /** The simulator skips pauses, so the last one is as long as all throttled passes together. */
+  /// The simulator skips pauses, so the last one is as long as all throttled passes together.
   @ParameterizedTest
   @CsvSource({"1, 0", "2, 2"})
   void installingASnapshotIsThrottledOnlyForTheHostsOtherGroups(int groups, int passes) {
@@ -538,7 +538,7 @@ class MetadataSnapshotTest {
     assertThat(restores).isZero();
   }
 
-  /** After a second rollout without writes, the only snapshot of a refilled member is a peer's. */
+  /// After a second rollout without writes, the only snapshot of a refilled member is a peer's.
   @ParameterizedTest
   @CsvSource({"GROUP_DIRECTORY, 1", "HOST_DIRECTORY, 1", "GROUP_DIRECTORY, 2"})
   void databasesOnTemporaryStorageSurviveARestartOfAllAfterARollout(Layout layout, int rollouts) {
@@ -692,7 +692,7 @@ class MetadataSnapshotTest {
     cluster.write(GROUP, "after the restore");
   }
 
-  /** Returns the plan. The survivor's database, if any, is described as being at this entry. */
+  /// Returns the plan. The survivor's database, if any, is described as being at this entry.
   private String recover(Machine survivor, @Nullable EntryId database) throws IOException {
     SimulatedDisaster disaster = new SimulatedDisaster(cluster);
     if (database != null) {

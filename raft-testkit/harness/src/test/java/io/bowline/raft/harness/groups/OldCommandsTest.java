@@ -36,11 +36,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests that new replicas and restarts do not run old commands through the current code. */
+/// Tests that new replicas and restarts do not run old commands through the current code.
 class OldCommandsTest {
   private final Map<String, SimulatedDatabase<String, Long>> databases = new TreeMap<>();
 
-  /** The application level of each command that any node has applied since this was cleared. */
+  /// The application level of each command that any node has applied since this was cleared.
   private final List<Integer> applied = new ArrayList<>();
 
   private DamageCluster cluster;
@@ -93,7 +93,7 @@ class OldCommandsTest {
     }
   }
 
-  /** Starts the voters at application level 1, and commits a command in each group. */
+  /// Starts the voters at application level 1, and commits a command in each group.
   private void start(Layout layout, int featureLevel, int groups) {
     cluster = new DamageCluster(1, layout, hosts, groups);
     cluster.initialMembers = members -> members.withFeatureLevel(featureLevel);
@@ -144,7 +144,7 @@ class OldCommandsTest {
     return cluster.machines.get((cluster.leader(GROUP).slot + 1) % 3);
   }
 
-  /** Cuts the power of all hosts, so that the databases lose their unsynced writes. */
+  /// Cuts the power of all hosts, so that the databases lose their unsynced writes.
   private void crashAllAndRestart() {
     cluster.machines.forEach(Machine::crash);
     for (SimulatedDatabase<String, Long> database : databases.values()) {
@@ -166,7 +166,7 @@ class OldCommandsTest {
     return cluster.leader(GROUP).node(GROUP).admin();
   }
 
-  /** Erases a follower's disk and database, and adds its new replica as a learner. */
+  /// Erases a follower's disk and database, and adds its new replica as a learner.
   private Machine replaceFollower() {
     Machine machine = follower();
     assertThat(cluster.get(() -> leaderAdmin().remove(machine.id)))
@@ -358,7 +358,7 @@ class OldCommandsTest {
     assertThat(applied).isEmpty();
   }
 
-  /** The replica then knows only the bootstrap membership, whose level is old. */
+  /// The replica then knows only the bootstrap membership, whose level is old.
   @Test
   void voterThatHasLostItsSnapshotsStillAsksForOne() {
     hasDatabase = false;
@@ -384,7 +384,7 @@ class OldCommandsTest {
     awaitCaughtUp(machine);
   }
 
-  /** A leader without the setting sends an in-memory state machine its log, as old releases do. */
+  /// A leader without the setting sends an in-memory state machine its log, as old releases do.
   @Test
   void learnerThatIsSentOldCommandsAsksForASnapshot() {
     hasDatabase = false;
@@ -425,7 +425,7 @@ class OldCommandsTest {
     assertThat(applied).hasSize(2);
   }
 
-  /** Adds a learner that has dropped level 1 to an idle group that has missed its raise. */
+  /// Adds a learner that has dropped level 1 to an idle group that has missed its raise.
   private Machine addLearnerBeforeTheRaise() {
     start(Layout.GROUP_DIRECTORY, 3, 1);
     level = 2;

@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a rebuild and a removal, which need no operator, do not ask for one. */
+/// Tests that a rebuild and a removal, which need no operator, do not ask for one.
 class OperatorWarningsTest {
   private final DamageCluster cluster = new DamageCluster(1, Layout.HOST_DIRECTORY);
   private final List<String> warnings = new ArrayList<>();

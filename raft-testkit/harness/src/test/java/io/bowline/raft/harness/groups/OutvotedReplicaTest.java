@@ -38,9 +38,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests, on simulated hosts, that a replica which differs from a majority stops serving. */
+/// Tests, on simulated hosts, that a replica which differs from a majority stops serving.
 class OutvotedReplicaTest {
-  /** Makes a day of heartbeats cheap. */
+  /// Makes a day of heartbeats cheap.
   private static final RaftConfig SLOW_TIMERS =
       RaftConfig.builder()
           .heartbeatInterval(Duration.ofSeconds(10))
@@ -50,7 +50,7 @@ class OutvotedReplicaTest {
   private DamageCluster cluster = new DamageCluster(1, Layout.HOST_DIRECTORY, 3, 1);
   private final Counter[] counters = new Counter[5];
 
-  /** What the replica in a slot adds to its count, and to its reply alone, for each command. */
+  /// What the replica in a slot adds to its count, and to its reply alone, for each command.
   private IntToLongFunction fee = _ -> 0;
 
   private IntToLongFunction replyError = _ -> 0;
@@ -63,7 +63,7 @@ class OutvotedReplicaTest {
     final int slot;
     long count;
 
-    /** Stored, but in no reply. */
+    /// Stored, but in no reply.
     long row;
 
     Counter(int slot) {
@@ -147,7 +147,7 @@ class OutvotedReplicaTest {
     return cluster.get(machine.node(GROUP)::status).service().troubleCode();
   }
 
-  /** Gives the leader a wrong rule, and waits for the verdict and for its successor. */
+  /// Gives the leader a wrong rule, and waits for the verdict and for its successor.
   private Machine outvoteLeader() {
     Machine odd = cluster.leader(GROUP);
     fee = slot -> slot == odd.slot ? 30 : 0;
@@ -158,7 +158,7 @@ class OutvotedReplicaTest {
     return odd;
   }
 
-  /** An outvoted replica may have the role, although its {@code isLeader()} is false. */
+  /// An outvoted replica may have the role, although its `isLeader()` is false.
   private boolean isElected(Machine machine) {
     return machine.id.equals(machine.node(GROUP).leader());
   }
@@ -315,7 +315,7 @@ class OutvotedReplicaTest {
     assertThat(add(GROUP).orElseThrow()).isEqualTo(count + 1);
   }
 
-  /** Makes the running replicas compact the entries that a stopped one lacks. */
+  /// Makes the running replicas compact the entries that a stopped one lacks.
   private void compact() {
     for (int round = 0; round < 3; round++) {
       for (int i = 0; i < 6; i++) {
@@ -361,7 +361,7 @@ class OutvotedReplicaTest {
     assertThat(outvoted()).containsExactly(odd);
   }
 
-  /** An open transfer would keep the leader from compacting its log. */
+  /// An open transfer would keep the leader from compacting its log.
   @Test
   void leaderOpensNoTransferToAnOutvotedReplicaThatLags() {
     start();
@@ -499,7 +499,7 @@ class OutvotedReplicaTest {
     assertMajorityServes(2, layout, voters, 60);
   }
 
-  /** Each reply has two values, so that another replica is the odd one in each window. */
+  /// Each reply has two values, so that another replica is the odd one in each window.
   private void assertMajorityServes(long seed, Layout layout, int voters, int minutes) {
     cluster = new DamageCluster(seed, layout, voters, 1);
     start();

@@ -18,10 +18,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests hosts whose root group has its own directory, so that they can report to other hosts while
- * a host directory is still unopened.
- */
+/// Tests hosts whose root group has its own directory, so that they can report to other hosts while
+/// a host directory is still unopened.
 class PlacementDirectoriesTest {
   private static final GroupId PLACED = GroupId.of("g1");
 
@@ -79,7 +77,7 @@ class PlacementDirectoriesTest {
     assertThat(cluster.members()).isEqualTo("n1 n2 (n3) n4");
   }
 
-  /** Runs n3 without its first directory, so that the second gets a replica, and then with both. */
+  /// Runs n3 without its first directory, so that the second gets a replica, and then with both.
   private List<HostDirectory> storeTwice(String... order) {
     cluster.start(3);
     resume(3, "second");

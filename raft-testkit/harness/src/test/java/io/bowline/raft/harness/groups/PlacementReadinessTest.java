@@ -28,15 +28,15 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests how the leaders' reports make a host repair its placed replicas, and when it is ready. */
+/// Tests how the leaders' reports make a host repair its placed replicas, and when it is ready.
 class PlacementReadinessTest {
   private AutopilotCluster cluster;
   private List<GroupId> placed;
 
-  /** Selects the groups whose state machine a host, numbered from 1, cannot create. */
+  /// Selects the groups whose state machine a host, numbered from 1, cannot create.
   private BiPredicate<Integer, GroupId> failsToOpen = (_, _) -> false;
 
-  /** The group whose Raft messages are lost, or null. */
+  /// The group whose Raft messages are lost, or null.
   private GroupId silenced;
 
   private final List<Runnable> replaysOfReports = new ArrayList<>();
@@ -170,7 +170,7 @@ class PlacementReadinessTest {
     assertThat(isReady(3)).isTrue();
   }
 
-  /** The others stay ready while the group has no leader to report the lost replica. */
+  /// The others stay ready while the group has no leader to report the lost replica.
   @Test
   void emptiedHostIsNotReadyWhileItsGroupElectsALeader() {
     form(1);
@@ -277,7 +277,7 @@ class PlacementReadinessTest {
     cluster.awaitMembers("n1 n2 n4");
   }
 
-  /** The leader outlives its majority by an election timeout, and the restart ends the silence. */
+  /// The leader outlives its majority by an election timeout, and the restart ends the silence.
   @Test
   void followerThatRestartsAfterItsDestroyDoesNotReviveTheGroup() {
     form(1);
@@ -335,7 +335,7 @@ class PlacementReadinessTest {
         .isInstanceOf(Refusal.Overloaded.class);
   }
 
-  /** Each leader has more groups to name than one report holds. */
+  /// Each leader has more groups to name than one report holds.
   @Test
   @Tag("slow")
   void emptiedHostReplacesHundredsOfReplicas() {

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests how autopilot creates, moves and destroys the replicas of placed groups. */
+/// Tests how autopilot creates, moves and destroys the replicas of placed groups.
 class PlacementTest {
   private final AutopilotCluster cluster = new AutopilotCluster(Layout.HOST_DIRECTORY, 13);
   private final List<GroupId> placed = cluster.hosts.groups.keySet().stream().skip(1).toList();
@@ -54,7 +54,7 @@ class PlacementTest {
     }
   }
 
-  /** Whether exactly the chosen hosts run the group's replicas, and all of them vote. */
+  /// Whether exactly the chosen hosts run the group's replicas, and all of them vote.
   private boolean isPlaced(GroupId group) {
     NodeStatus status = cluster.leaderStatus(group);
     List<NodeId> chosen = status.service().autopilot().orElseThrow().voters();
@@ -145,7 +145,7 @@ class PlacementTest {
     assertThat(cluster.destroyed).isEmpty();
   }
 
-  /** Creates a group, stops and renews n3, and moves the group to n1, n2 and n4. */
+  /// Creates a group, stops and renews n3, and moves the group to n1, n2 and n4.
   private GroupId renewOnThirdHostAndMoveAway() throws IOException {
     GroupId group = placed.getFirst();
     assertThat(create(group).problems()).isEmpty();
@@ -231,7 +231,7 @@ class PlacementTest {
         .noneMatch(name -> name.endsWith(".replacing"));
   }
 
-  /** A simulated host cannot wait for the leaders' consent, so it tries again. */
+  /// A simulated host cannot wait for the leaders' consent, so it tries again.
   private void startRebuilding(int number) {
     cluster.start(number);
     for (int i = 0; i < 20 && cluster.host(number).refusal != null; i++) {

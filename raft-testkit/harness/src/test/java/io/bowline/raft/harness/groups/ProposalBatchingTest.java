@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Counts the replication messages of a simulated host that leads several busy groups. */
+/// Counts the replication messages of a simulated host that leads several busy groups.
 class ProposalBatchingTest {
   private static final int GROUPS = 8;
   private static final int FOLLOWERS = 2;

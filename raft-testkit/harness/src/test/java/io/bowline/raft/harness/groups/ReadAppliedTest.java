@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests the request with which an archiver reads applied entries, on simulated hosts. */
+/// Tests the request with which an archiver reads applied entries, on simulated hosts.
 class ReadAppliedTest {
   private DamageCluster cluster = new DamageCluster(1, Layout.HOST_DIRECTORY, 3, 1);
   private int raftMessagesSent;

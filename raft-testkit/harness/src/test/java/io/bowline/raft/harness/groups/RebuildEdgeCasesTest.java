@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Corrupts the bytes from which a start decides whether it may rebuild. */
+/// Corrupts the bytes from which a start decides whether it may rebuild.
 class RebuildEdgeCasesTest {
   private static final int FIRST_NONCE_OFFSET = 184;
 
@@ -118,7 +118,7 @@ class RebuildEdgeCasesTest {
     assertThat(machine.disk.list(cluster.directory(GROUP))).doesNotContain("set-aside");
   }
 
-  /** Stops a host that also holds a group with voters on the given hosts, which no peer opens. */
+  /// Stops a host that also holds a group with voters on the given hosts, which no peer opens.
   private static Machine stopWithUnknownGroup(DamageCluster cluster, List<Integer> slots) {
     Machine machine = cluster.machines.getFirst();
     GroupId group = GroupId.of("unknown");
@@ -132,7 +132,7 @@ class RebuildEdgeCasesTest {
     return machine;
   }
 
-  /** Zeroes every block, so that no record is left. */
+  /// Zeroes every block, so that no record is left.
   private static void eraseLog(DamageCluster cluster, Machine machine) {
     Path log = cluster.directory(GROUP).resolve("log");
     for (String name : machine.disk.list(log)) {

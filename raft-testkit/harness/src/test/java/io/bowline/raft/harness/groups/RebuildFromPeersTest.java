@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Corrupts the files of stopped nodes, and checks what their next start does. */
+/// Corrupts the files of stopped nodes, and checks what their next start does.
 class RebuildFromPeersTest {
   private static DamageCluster cluster(long seed, Layout layout, int hosts) {
     DamageCluster cluster = new DamageCluster(seed, layout, hosts, 2);
@@ -43,7 +43,7 @@ class RebuildFromPeersTest {
     return machine;
   }
 
-  /** Retries as a blocking open would, for up to 15 s. Returns whether the groups opened. */
+  /// Retries as a blocking open would, for up to 15 s. Returns whether the groups opened.
   private static boolean keepOpening(DamageCluster cluster, Machine machine) {
     machine.open();
     for (int i = 0; i < 15 && machine.isUp() && machine.refusal != null; i++) {
@@ -67,7 +67,7 @@ class RebuildFromPeersTest {
     assertThat(contents(machine, cluster.directory(GROUP))).isEqualTo(before);
   }
 
-  /** Returns a hash of each data file below the directory, by relative path. */
+  /// Returns a hash of each data file below the directory, by relative path.
   private static Map<Path, Integer> contents(Machine machine, Path directory) {
     Map<Path, Integer> files = new TreeMap<>();
     for (String name : machine.disk.list(directory)) {

@@ -5,7 +5,7 @@ import io.bowline.raft.model.NodeId;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Keeps the current value of each gauge and counter of one node. */
+/// Keeps the current value of each gauge and counter of one node.
 final class RecordedMetrics implements RaftMetrics.Sink {
   final Map<String, Long> values = new TreeMap<>();
 

@@ -32,7 +32,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The last of four hosts misses the destruction of a group, whose name is then used again. */
+/// The last of four hosts misses the destruction of a group, whose name is then used again.
 class RecreatedGroupTest {
   private static final GroupId REUSED = GroupId.of("g1");
   private static final int STRAGGLER = 3;
@@ -40,7 +40,7 @@ class RecreatedGroupTest {
   private final DamageCluster cluster = new DamageCluster(1, Layout.HOST_DIRECTORY, 4, 2);
   private FoundingId oldId;
 
-  /** Unlike the cluster's own state machine, this one allows a group to have two histories. */
+  /// Unlike the cluster's own state machine, this one allows a group to have two histories.
   private static final class IndexStateMachine
       implements StateMachine<String, Long>, Snapshottable {
     @Override

@@ -32,7 +32,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** Tests {@code RaftHost.replaceLostReplicas} on a host that has lost its disk. */
+/// Tests `RaftHost.replaceLostReplicas` on a host that has lost its disk.
 class ReplaceHostTest {
   private static final Map<NodeId, String> ONE_PEER = Map.of(Names.id(1), Names.address(1));
   private static final Duration TIMEOUT = Duration.ofSeconds(30);

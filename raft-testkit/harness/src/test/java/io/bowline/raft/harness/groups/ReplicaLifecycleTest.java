@@ -40,17 +40,15 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Creates and destroys a replica on one simulated host at the request of another. */
+/// Creates and destroys a replica on one simulated host at the request of another.
 class ReplicaLifecycleTest {
   private static final GroupId SHARED = GroupId.of("shared");
   private static final GroupId GROUP = GroupId.of("g");
   private static final NodeId TARGET = Names.id(1);
 
-  /**
-   * An arbitrary value for the ID by which a destroy request says which creation of a group it
-   * means. A replica that has not yet been added to its group does not know that ID, so it accepts
-   * any.
-   */
+  /// An arbitrary value for the ID by which a destroy request says which creation of a group it
+  /// means. A replica that has not yet been added to its group does not know that ID, so it accepts
+  /// any.
   private static final FoundingId ANY_ID = new FoundingId(1, 2);
 
   private final Simulation simulation = new Simulation(1, null);
@@ -291,7 +289,7 @@ class ReplicaLifecycleTest {
     simulation.run(Duration.ofMillis(200));
   }
 
-  /** A machine with one host directory, and the application that runs on it. */
+  /// A machine with one host directory, and the application that runs on it.
   private final class Machine implements GroupFactory {
     private final int slot;
     private final SimulatedMachine hardware;

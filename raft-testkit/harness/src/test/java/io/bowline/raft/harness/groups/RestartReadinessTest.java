@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Checks that a rolling restart can rely on the health of a restarted follower. */
+/// Checks that a rolling restart can rely on the health of a restarted follower.
 class RestartReadinessTest {
   @Test
   void followerReportsServingOnlyAfterApplyingTheWritesThatItMissed() {

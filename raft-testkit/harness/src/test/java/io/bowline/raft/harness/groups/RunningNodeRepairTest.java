@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Corrupts the files of running nodes, which must repair them without a peer or an operator. */
+/// Corrupts the files of running nodes, which must repair them without a peer or an operator.
 class RunningNodeRepairTest {
   private static final GroupId OTHER_GROUP = GroupId.of("g1");
 
@@ -116,10 +116,8 @@ class RunningNodeRepairTest {
     assertRestartsIntact(cluster, old);
   }
 
-  /**
-   * A start may refuse corrupt bytes that the repair has not removed yet. This test therefore
-   * restores the flipped bit after the power cut, so that only the repair's own writes are judged.
-   */
+  /// A start may refuse corrupt bytes that the repair has not removed yet. This test therefore
+  /// restores the flipped bit after the power cut, so that only the repair's own writes are judged.
   @ParameterizedTest
   @EnumSource
   @Tag("slow")
@@ -457,18 +455,18 @@ class RunningNodeRepairTest {
     return cluster.machines.get((cluster.leader(GROUP).slot + 1) % 3);
   }
 
-  /** Makes {@link ByteKind#ENTRY} the group's last entry, and waits until the log is idle. */
+  /// Makes [ByteKind#ENTRY] the group's last entry, and waits until the log is idle.
   private static void writeLastEntry(DamageCluster cluster) {
     cluster.write(GROUP, DamageCluster.LIVE_COMMAND);
     cluster.simulation.run(Duration.ofSeconds(2));
   }
 
-  /** Lets the logs record their ends, which would otherwise overwrite damage to a metadata file. */
+  /// Lets the logs record their ends, which would otherwise overwrite damage to a metadata file.
   private static void awaitLastSave(DamageCluster cluster) {
     cluster.simulation.run(Duration.ofSeconds(7));
   }
 
-  /** Returns a stopped follower that lacks {@link ByteKind#ENTRY}. */
+  /// Returns a stopped follower that lacks [ByteKind#ENTRY].
   private static Machine lagBehindLastEntry(DamageCluster cluster) {
     Machine lagging = follower(cluster);
     lagging.crash();
@@ -477,7 +475,7 @@ class RunningNodeRepairTest {
     return lagging;
   }
 
-  /** Returns false if the repair needed fewer disk changes than {@code step}. */
+  /// Returns false if the repair needed fewer disk changes than `step`.
   private static boolean cutPowerDuringRepair(DamageCluster cluster, Machine machine, int step) {
     machine.files().arm(step, machine::crash);
     cluster.await(
@@ -497,7 +495,7 @@ class RunningNodeRepairTest {
     cluster.await("the scrubber completes pass " + goal, () -> status(machine).passes() >= goal);
   }
 
-  /** One new snapshot can replace two corrupt ones, of which the scrubber then counts only one. */
+  /// One new snapshot can replace two corrupt ones, of which the scrubber then counts only one.
   private static void awaitRepairs(DamageCluster cluster, Machine machine, int corruptFiles) {
     cluster.await("a file is repaired", () -> status(machine).repairedFiles() > 0);
     cluster.simulation.run(Duration.ofSeconds(2));
@@ -505,7 +503,7 @@ class RunningNodeRepairTest {
     assertThat(status(machine).repairedFiles()).isLessThanOrEqualTo(corruptFiles);
   }
 
-  /** Cuts the power, and checks that neither the start nor a full pass finds corruption. */
+  /// Cuts the power, and checks that neither the start nor a full pass finds corruption.
   private static void assertRestartsIntact(DamageCluster cluster, Machine machine) {
     machine.crash();
     machine.disk.powerCut(0);
@@ -517,7 +515,7 @@ class RunningNodeRepairTest {
     assertThat(status(machine).repairedFiles()).isZero();
   }
 
-  /** Makes reads fail or return a wrong byte, without changing any file. */
+  /// Makes reads fail or return a wrong byte, without changing any file.
   private static final class ReadFaults {
     @Nullable Disk failing;
     boolean misreadOnce;

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests how autopilot treats hosts that lead separate groups of one name. */
+/// Tests how autopilot treats hosts that lead separate groups of one name.
 class SeparateGroupsTest {
   private static final String WARNING = "a separate group";
   private static final String RUNBOOK = "founding.md#nodes-have-different-bootstrap-ids";
@@ -182,7 +182,7 @@ class SeparateGroupsTest {
     assertThat(blocker(2)).contains(WARNING);
   }
 
-  /** Stops a host, and replaces its data with a group of its own. */
+  /// Stops a host, and replaces its data with a group of its own.
   private void restoreAlone(int host) {
     Machine restored = cluster.host(host);
     cluster.hosts.hostOptions = _ -> {};
@@ -342,7 +342,7 @@ class SeparateGroupsTest {
         });
   }
 
-  /** Gives each host a group of its own, as an import or a restore does, and stops the host. */
+  /// Gives each host a group of its own, as an import or a restore does, and stops the host.
   private void formAlone(int... hosts) {
     for (int host : hosts) {
       cluster.hosts.initialMembers = _ -> only(host);

@@ -32,20 +32,18 @@ import java.util.spi.ToolProvider;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs {@code bowline disaster} for stopped simulated hosts. The command needs real files, so it
- * works on copies, and the new files are then copied back.
- */
+/// Runs `bowline disaster` for stopped simulated hosts. The command needs real files, so it works
+/// on copies, and the new files are then copied back.
 final class SimulatedDisaster {
   private final DamageCluster cluster;
   Set<GroupId> groups = Set.of();
   Set<GroupId> acceptedLosses = Set.of();
   @Nullable EntryId stopBefore;
 
-  /** What the database program says of each host's database, or null to report none. */
+  /// What the database program says of each host's database, or null to report none.
   @Nullable String database;
 
-  /** The host of the latest new group. */
+  /// The host of the latest new group.
   @Nullable Machine survivor;
 
   SimulatedDisaster(DamageCluster cluster) {
@@ -56,10 +54,8 @@ final class SimulatedDisaster {
     return run(List.of(survivor));
   }
 
-  /**
-   * Returns the plan's text, with single spaces, and applies the plan unless it is refused. All
-   * other hosts count as lost.
-   */
+  /// Returns the plan's text, with single spaces, and applies the plan unless it is refused. All
+  /// other hosts count as lost.
   String run(List<Machine> machines) throws IOException {
     Path root = Files.createTempDirectory("disaster");
     Path directory = cluster.directory(DamageCluster.GROUP);
@@ -157,7 +153,7 @@ final class SimulatedDisaster {
     disk.syncDirectory(to);
   }
 
-  /** Stands for a simulated database, which has no files. */
+  /// Stands for a simulated database, which has no files.
   private final class DatabaseStub implements ToolProvider {
     @Override
     public String name() {

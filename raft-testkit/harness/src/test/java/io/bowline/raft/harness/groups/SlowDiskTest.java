@@ -32,10 +32,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests that a slow disk is told from a stalled one, and loses its leaders only if the other disks
- * are faster and their calls wait for it. The election timeout is one second.
- */
+/// Tests that a slow disk is told from a stalled one, and loses its leaders only if the other disks
+/// are faster and their calls wait for it. The election timeout is one second.
 class SlowDiskTest {
   private final List<SlowDisk> disks = new ArrayList<>();
   private final List<Boolean> healthReports = new ArrayList<>();
@@ -43,7 +41,7 @@ class SlowDiskTest {
   private DamageCluster cluster;
   private boolean balancesLeaders;
 
-  /** Whether the state is in a database that cannot hold writes. */
+  /// Whether the state is in a database that cannot hold writes.
   private boolean waitsForLog;
 
   @ParameterizedTest
@@ -71,7 +69,7 @@ class SlowDiskTest {
     assertThat(disks).allSatisfy(disk -> assertThat(disk.saves).isBetween(23, 25));
   }
 
-  /** Confirms the multiples in {@code configuration.md}: five, and twelve in a host directory. */
+  /// Confirms the multiples in `configuration.md`: five, and twelve in a host directory.
   @ParameterizedTest
   @CsvSource({"GROUP_DIRECTORY, 195", "HOST_DIRECTORY, 82"})
   void newSegmentsDoNotStallADiskWithinTheDocumentedLimit(Layout layout, int fsyncMillis) {
@@ -149,7 +147,7 @@ class SlowDiskTest {
     assertThat(newTerms).isEmpty();
   }
 
-  /** The disk is slow only while its replica leads, so only the penalty delays the return. */
+  /// The disk is slow only while its replica leads, so only the penalty delays the return.
   @Test
   void higherPriorityBringsASlowLeaderBackOnceForEachPenalty() {
     waitsForLog = true;
@@ -192,7 +190,7 @@ class SlowDiskTest {
     assertThat(sent).isEmpty();
   }
 
-  /** Two of the nine groups are quiet, so the host looks able to serve in those. */
+  /// Two of the nine groups are quiet, so the host looks able to serve in those.
   @ParameterizedTest
   @CsvSource({"/data, 0", "/data/g0, 3"})
   void balancerAvoidsAHostWithASlowDiskButNotWithOneSlowReplica(String slowPath, int leaders) {
@@ -236,10 +234,8 @@ class SlowDiskTest {
     assertThat(sent).isEmpty();
   }
 
-  /**
-   * Fills many segments, so that their starts coincide with saves, with compaction, and in a host
-   * directory with another group's writes.
-   */
+  /// Fills many segments, so that their starts coincide with saves, with compaction, and in a host
+  /// directory with another group's writes.
   private void writeAcrossSegments(Layout layout, int fsyncMillis) {
     start(layout, layout == Layout.HOST_DIRECTORY ? 2 : 1, 64 << 10);
     for (SlowDisk disk : disks) {
@@ -260,7 +256,7 @@ class SlowDiskTest {
     assertThat(disks).allSatisfy(disk -> assertThat(disk.renamedSegments).isGreaterThan(20));
   }
 
-  /** Proposes five commands a second to each group, without waiting for their outcomes. */
+  /// Proposes five commands a second to each group, without waiting for their outcomes.
   private void writeSteadily(List<GroupId> groups, int seconds) {
     for (int i = 0; i < 5 * seconds; i++) {
       for (GroupId group : groups) {
@@ -307,7 +303,7 @@ class SlowDiskTest {
     disks.forEach(disk -> disk.saves = 0);
   }
 
-  /** Leaves the log idle, with its next save about four seconds away. */
+  /// Leaves the log idle, with its next save about four seconds away.
   private void writeJustAfterASave(SlowDisk disk) {
     cluster.write(GROUP, "x");
     awaitSave(disk);
@@ -336,20 +332,18 @@ class SlowDiskTest {
     }
   }
 
-  /** Delays the fsyncs of the log and the vote, and counts the saves of the log's end. */
+  /// Delays the fsyncs of the log and the vote, and counts the saves of the log's end.
   private final class SlowDisk extends ForwardingDisk {
     private final int slot;
     int fsyncMillis;
     String slowDirectory = "/data";
     int saves;
 
-    /** Counts the segments that began as a prepared or reused file. */
+    /// Counts the segments that began as a prepared or reused file.
     int renamedSegments;
 
-    /**
-     * A simulated thread cannot block. If this is set, the time of each blocking fsync instead
-     * delays the next asynchronous one, as if the log's writer had waited for it.
-     */
+    /// A simulated thread cannot block. If this is set, the time of each blocking fsync instead
+    /// delays the next asynchronous one, as if the log's writer had waited for it.
     boolean delaysBlockingFsyncs;
 
     private long blockedUntil;

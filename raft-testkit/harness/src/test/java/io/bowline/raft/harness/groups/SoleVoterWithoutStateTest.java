@@ -10,7 +10,7 @@ import java.time.Duration;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Restarts the last remaining voter of a group after all its snapshots were corrupted. */
+/// Restarts the last remaining voter of a group after all its snapshots were corrupted.
 class SoleVoterWithoutStateTest {
   @ParameterizedTest
   @EnumSource

@@ -22,7 +22,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests what a new client is told after all hosts have restarted together. */
+/// Tests what a new client is told after all hosts have restarted together.
 class StartingHostTest {
   private static final GroupId PLACED = GroupId.of("g1");
 

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests {@code disaster plan --stop-before} on simulated hosts that one command has halted. */
+/// Tests `disaster plan --stop-before` on simulated hosts that one command has halted.
 class StopBeforeTest {
   private static final String POISON = "poison";
   private static final String NO_LOSS = "keeps every acknowledged write";
@@ -42,7 +42,7 @@ class StopBeforeTest {
   private DamageCluster cluster = new DamageCluster(1, Layout.GROUP_DIRECTORY, 1, 1);
   private final Map<Integer, Database> databases = new TreeMap<>();
 
-  /** The command on which each host's {@link Counter} throws, if that is not {@link #POISON}. */
+  /// The command on which each host's [Counter] throws, if that is not [#POISON].
   private final Map<Integer, String> failingCommands = new TreeMap<>();
 
   private boolean throwsOnPoison = true;
@@ -50,7 +50,7 @@ class StopBeforeTest {
   private Machine survivor;
   private EntryId poison = EntryId.ZERO;
 
-  /** Counts commands, and rolls back a batch that fails. */
+  /// Counts commands, and rolls back a batch that fails.
   private final class Database implements StateMachine<String, Long>, DurableState {
     private final Map<byte[], StateRecord> records = new TreeMap<>(Arrays::compare);
     private long count;
@@ -99,7 +99,7 @@ class StopBeforeTest {
     }
   }
 
-  /** Counts commands on the heap, so a leader applies them before its own log has them. */
+  /// Counts commands on the heap, so a leader applies them before its own log has them.
   private final class Counter implements StateMachine<String, Long> {
     private final int slot;
     private long count;
@@ -140,7 +140,7 @@ class StopBeforeTest {
     return cluster.get(machine.node(GROUP)::status);
   }
 
-  /** Proposes the command and a later one, and returns the leader after all halts are over. */
+  /// Proposes the command and a later one, and returns the leader after all halts are over.
   private Machine proposePoison() {
     Machine machine = cluster.leader(GROUP);
     RaftNode<String, Long> leader = machine.node(GROUP);
@@ -154,10 +154,8 @@ class StopBeforeTest {
     return machine;
   }
 
-  /**
-   * Proposes the command and a later one while the leader's fsync stalls, and cuts the leader's
-   * power before its log has them. Returns the outcome of the first command.
-   */
+  /// Proposes the command and a later one while the leader's fsync stalls, and cuts the leader's
+  /// power before its log has them. Returns the outcome of the first command.
   private Outcome<Long> proposePoisonAndKill(Machine machine) {
     RaftNode<String, Long> leader = machine.node(GROUP);
     NodeStatus before = status(machine);
@@ -198,7 +196,7 @@ class StopBeforeTest {
     return drop(poison, cluster.machines, false);
   }
 
-  /** Returns the plan or its refusals. */
+  /// Returns the plan or its refusals.
   private String drop(EntryId entry, List<Machine> reported, boolean acceptsLoss)
       throws IOException {
     SimulatedDisaster disaster = new SimulatedDisaster(cluster);
@@ -394,7 +392,7 @@ class StopBeforeTest {
     assertThat(drop()).contains(NO_LOSS);
   }
 
-  /** A start that ignores the marker stands in for an older release. */
+  /// A start that ignores the marker stands in for an older release.
   @Test
   void startThatIgnoresTheMarkerOutdatesIt() throws IOException {
     start(Layout.HOST_DIRECTORY, 1);

@@ -13,10 +13,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests the manual's recipe for two data centres and a tiebreaker, with default settings. */
+/// Tests the manual's recipe for two data centres and a tiebreaker, with default settings.
 @Tag("slow")
 class TwoDataCentresTest {
-  /** The site of each machine. Site 2 holds the tiebreaker. */
+  /// The site of each machine. Site 2 holds the tiebreaker.
   private static final List<Integer> SITES = List.of(2, 1, 1, 0, 0);
 
   private static final List<Integer> PRIORITY_BY_SITE = List.of(2, 1, 0);

@@ -31,13 +31,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Counts the work of three simulated hosts for one write at a time. */
+/// Counts the work of three simulated hosts for one write at a time.
 class WriteCostTest {
   private static final int WRITES = 400;
   private static final Duration STEP = Duration.ofNanos(100_000);
   private static final Duration HEARTBEAT = RaftConfig.defaults().heartbeatInterval();
 
-  /** A watch that waits until the count reaches the requested value. */
+  /// A watch that waits until the count reaches the requested value.
   private static final QueryType<Long, Long> COUNT =
       QueryType.of("count", Codec.int64(), Codec.int64())
           .waitingOn(_ -> "count", (wanted, count) -> count >= wanted);
@@ -48,7 +48,7 @@ class WriteCostTest {
     long largestBatch;
     long nanosPerCommand;
 
-    /** The time spent in {@code apply}, which the test adds to the clocks. */
+    /// The time spent in `apply`, which the test adds to the clocks.
     long busyNanos;
 
     @Override
@@ -74,7 +74,7 @@ class WriteCostTest {
     }
   }
 
-  /** Tasks by stage, timers, and messages by type, for all hosts together. */
+  /// Tasks by stage, timers, and messages by type, for all hosts together.
   private final Map<String, Integer> counts = new TreeMap<>();
 
   private final Map<Integer, Counter> counters = new TreeMap<>();
@@ -173,7 +173,7 @@ class WriteCostTest {
     return (double) counts.getOrDefault(kind.toString(), 0) / WRITES;
   }
 
-  /** No feature that the group does not use may add a task, timer or message to each write. */
+  /// No feature that the group does not use may add a task, timer or message to each write.
   @ParameterizedTest
   @EnumSource
   void loneWriteTakesOnlyTheWorkOfReplication(Layout layout) {

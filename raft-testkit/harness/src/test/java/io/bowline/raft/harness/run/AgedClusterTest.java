@@ -11,7 +11,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the first seeds whose clusters start just below each boundary. */
+/// Runs the first seeds whose clusters start just below each boundary.
 class AgedClusterTest {
   private static CampaignRun firstRun(Predicate<ClusterAge> wanted) {
     RunPlan plan = RunPlan.of(1).withNodes(3).withLength(Duration.ofSeconds(12));

@@ -14,10 +14,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Simulates the production node, log and client over fixed seed ranges. See docs/development.md for
- * the checked invariants.
- */
+/// Simulates the production node, log and client over fixed seed ranges. See docs/development.md
+/// for the checked invariants.
 class CampaignSimTest {
   private final SeedRangeRunner seeds = new SeedRangeRunner(CampaignSimTest.class);
   private final Map<String, Long> faultCounts = new TreeMap<>();
@@ -36,10 +34,8 @@ class CampaignSimTest {
     deathsInCall += run.cluster().crashCoverage().diskOperationCrashes();
   }
 
-  /**
-   * Runs only the first few seeds of each range, for speed. The tests tagged slow run the full
-   * ranges.
-   */
+  /// Runs only the first few seeds of each range, for speed. The tests tagged slow run the full
+  /// ranges.
   @Test
   void firstSeedsOfEachClusterSizeViolateNoInvariant() {
     seeds.run(0x1000, 4, 3, this::count);

@@ -12,10 +12,8 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that a seed gives the same trace hash across JVM processes and garbage collectors, without
- * the JIT, and with constant identity hashes (docs/development.md, "Determinism").
- */
+/// Tests that a seed gives the same trace hash across JVM processes and garbage collectors, without
+/// the JIT, and with constant identity hashes (docs/development.md, "Determinism").
 @Tag("slow")
 class DeterminismTest {
   private static final long FIRST = 0x70;
@@ -53,7 +51,7 @@ class DeterminismTest {
     return Path.of(System.getProperty("java.home"), "bin", "java").toString();
   }
 
-  /** Combines this JVM's class path and module path for the child process. */
+  /// Combines this JVM's class path and module path for the child process.
   private static String classPath() {
     String modules = System.getProperty("jdk.module.path");
     String classes = System.getProperty("java.class.path");
@@ -78,7 +76,7 @@ class DeterminismTest {
     assertThat(hashesInChildJvm(4, "-Xint")).isEqualTo(expected.subList(0, 4));
   }
 
-  /** Simulations must exercise the production log rather than an in-memory substitute. */
+  /// Simulations must exercise the production log rather than an in-memory substitute.
   @Test
   void simulationLoadsNoInMemoryStorage() throws Exception {
     List<String> loaded = new ArrayList<>();

@@ -16,15 +16,13 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a fault-free phase undoes active faults and defers new ones. */
+/// Tests that a fault-free phase undoes active faults and defers new ones.
 @Tag("slow")
 class FaultFreePhaseRunTest {
   private static final Duration LENGTH = Duration.ofSeconds(20);
 
-  /**
-   * Records when each period without faults begins and ends, and whether the cluster was healthy at
-   * those times.
-   */
+  /// Records when each period without faults begins and ends, and whether the cluster was healthy
+  /// at those times.
   private static final class PhaseRecorder implements FaultFreePhaseListener {
     private final List<Long> begun = new ArrayList<>();
     private final List<Long> ended = new ArrayList<>();

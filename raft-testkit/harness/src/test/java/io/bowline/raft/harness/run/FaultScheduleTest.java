@@ -12,7 +12,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Tests formatting, parsing and replaying fault schedules. */
+/// Tests formatting, parsing and replaying fault schedules.
 class FaultScheduleTest {
   private static final long SEED = 0x60;
 

@@ -34,13 +34,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Cross-checks the two linearizability checkers: the one based on log indexes and the black-box
- * search. Both must accept histories from correct runs and reject mutated ones.
- */
+/// Cross-checks the two linearizability checkers: the one based on log indexes and the black-box
+/// search. Both must accept histories from correct runs and reject mutated ones.
 @Tag("long")
 class MutatedHistoriesSimTest {
-  /** A completed client call and its log index. */
+  /// A completed client call and its log index.
   private record ObservedCall(
       int slot,
       Request<LedgerOp> request,
@@ -61,16 +59,12 @@ class MutatedHistoriesSimTest {
     }
   }
 
-  /**
-   * Histories with fewer calls than this are skipped, because they offer too few places to
-   * introduce an error.
-   */
+  /// Histories with fewer calls than this are skipped, because they offer too few places to
+  /// introduce an error.
   private static final int MIN_HISTORY_SIZE = 60;
 
-  /**
-   * A search limit that is large enough to decide whether a history is linearizable, but leaves
-   * little time for minimizing counterexamples, which this test does not need.
-   */
+  /// A search limit that is large enough to decide whether a history is linearizable, but leaves
+  /// little time for minimizing counterexamples, which this test does not need.
   private static final Budget VERDICTS_ONLY = new Budget(20_000, 64L << 20);
 
   private final Map<String, Integer> mutationCounts = new TreeMap<>();
@@ -108,10 +102,8 @@ class MutatedHistoriesSimTest {
     assertThat(mutationCounts.values()).hasSize(5).allMatch(count -> count >= 40);
   }
 
-  /**
-   * Returns a correct client history from a simulation. The run has no faults, so that the log can
-   * be reconstructed from the replies.
-   */
+  /// Returns a correct client history from a simulation. The run has no faults, so that the log can
+  /// be reconstructed from the replies.
   private static List<ObservedCall> goodRun(long seed) {
     RunPlan plan =
         RunPlan.of(seed)
@@ -141,10 +133,8 @@ class MutatedHistoriesSimTest {
     return selfContainedPrefix(seen);
   }
 
-  /**
-   * Returns up to 150 calls in log order, stopping at the first reply that depends on an unanswered
-   * command.
-   */
+  /// Returns up to 150 calls in log order, stopping at the first reply that depends on an
+  /// unanswered command.
   private static List<ObservedCall> selfContainedPrefix(List<ObservedCall> seen) {
     seen.sort(
         Comparator.comparingLong(ObservedCall::index)
@@ -190,7 +180,7 @@ class MutatedHistoriesSimTest {
     };
   }
 
-  /** Changes a reply as if its command had been applied twice. */
+  /// Changes a reply as if its command had been applied twice.
   private static boolean applyTwice(List<ObservedCall> bad, int at, ObservedCall one) {
     if (!one.request().query()) {
       bad.set(at, one.replying(one.reply().after(one.request().value()), one.index()));
@@ -198,7 +188,7 @@ class MutatedHistoriesSimTest {
     return !one.request().query();
   }
 
-  /** Swaps the replies of two commands on the same account. */
+  /// Swaps the replies of two commands on the same account.
   private static boolean swapReplies(List<ObservedCall> bad, int at, ObservedCall one) {
     for (int i = 0; i < bad.size() && !one.request().query(); i++) {
       ObservedCall other = bad.get(i);
@@ -211,10 +201,8 @@ class MutatedHistoriesSimTest {
     return false;
   }
 
-  /**
-   * Changes later replies as if the command had been lost. Returns whether a subsequent call
-   * observes the loss.
-   */
+  /// Changes later replies as if the command had been lost. Returns whether a subsequent call
+  /// observes the loss.
   private static boolean loseCommand(List<ObservedCall> bad, ObservedCall one) {
     if (one.request().query()) {
       return false;
@@ -239,10 +227,8 @@ class MutatedHistoriesSimTest {
     return seen;
   }
 
-  /**
-   * Moves a command's invocation to after the acknowledgement of a command that follows it in the
-   * log.
-   */
+  /// Moves a command's invocation to after the acknowledgement of a command that follows it in the
+  /// log.
   private static boolean violateRealTimeOrder(List<ObservedCall> bad, int at, ObservedCall one) {
     for (ObservedCall later : bad) {
       boolean followsInLog = later.index() > one.index() && later.account() == one.account();
@@ -254,7 +240,7 @@ class MutatedHistoriesSimTest {
     return false;
   }
 
-  /** Makes a query miss a write that was acknowledged before the query started. */
+  /// Makes a query miss a write that was acknowledged before the query started.
   private static boolean makeReadStale(List<ObservedCall> bad, int at, ObservedCall one) {
     for (ObservedCall write : bad) {
       boolean before = write.answered() < one.asked() && write.account() == one.account();
@@ -274,10 +260,8 @@ class MutatedHistoriesSimTest {
     return place == 0 ? LedgerAnswer.EMPTY : order.get(place - 1).reply();
   }
 
-  /**
-   * Returns whether the checker that uses log indexes accepts a history, given the log
-   * reconstructed from the unmodified history {@code truth}.
-   */
+  /// Returns whether the checker that uses log indexes accepts a history, given the log
+  /// reconstructed from the unmodified history `truth`.
   private static boolean isAcceptedByIndex(List<ObservedCall> truth, List<ObservedCall> observed) {
     ServiceRunContext<LedgerOp, LedgerAnswer> service =
         new ServiceRunContext<>(new Simulation(1), new Ledger(), Names.GROUP);

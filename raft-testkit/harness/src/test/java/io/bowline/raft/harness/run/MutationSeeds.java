@@ -6,10 +6,8 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * The simulations of the profile {@code pit}. Each seed is a test of its own, so that PIT runs only
- * the seeds that reach a mutant.
- */
+/// The simulations of the profile `pit`. Each seed is a test of its own, so that PIT runs only the
+/// seeds that reach a mutant.
 class MutationSeeds {
   static LongStream seeds() {
     return LongStream.rangeClosed(1, 16);

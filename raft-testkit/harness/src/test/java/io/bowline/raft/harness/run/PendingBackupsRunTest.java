@@ -8,9 +8,9 @@ import io.bowline.raft.testkit.simulation.RunObserver;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the limit on a node's timers allows one timer for each pending backup. */
+/// Tests that the limit on a node's timers allows one timer for each pending backup.
 class PendingBackupsRunTest {
-  /** A seed whose run has an archiver. */
+  /// A seed whose run has an archiver.
   private static final long SEED = 0xC0370CCA43L;
 
   @Test

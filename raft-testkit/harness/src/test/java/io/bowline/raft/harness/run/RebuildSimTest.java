@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests scrubbing and rebuilding under all checks of the main run. */
+/// Tests scrubbing and rebuilding under all checks of the main run.
 @Tag("slow")
 class RebuildSimTest {
   private static final int MAX_SEEDS = 20;

@@ -28,14 +28,14 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class RunCatalogTest {
-  /** Few seeds reach this, because most leaders apply entries without waiting for their disks. */
+  /// Few seeds reach this, because most leaders apply entries without waiting for their disks.
   private static final long SLOW_LEADER_GIVES_WAY = 9564;
 
   static LongStream seedsOf(String name) {
     return LongStream.range(1, 1_000_000).filter(seed -> RunCatalog.nameOf(seed).equals(name));
   }
 
-  /** Few seeds run each case, so a renamed fault would otherwise go unnoticed. */
+  /// Few seeds run each case, so a renamed fault would otherwise go unnoticed.
   @Test
   void everyCaseIsAPlanFileThatStartsItsFaultsInTime() {
     for (String name : RunCatalog.names()) {
@@ -82,7 +82,7 @@ class RunCatalogTest {
     }
   }
 
-  /** A follower has caught up even if the last entries never reach its state machine. */
+  /// A follower has caught up even if the last entries never reach its state machine.
   @Test
   void slowReplicasCaseAllowsATransferToAFollowerThatHasCaughtUp() {
     RunPlan plan =
@@ -97,7 +97,7 @@ class RunCatalogTest {
     assertThatNoException().isThrownBy(report::requirePassed);
   }
 
-  /** A large entry gets no extra time after a lost batch, so the case must wait for the resend. */
+  /// A large entry gets no extra time after a lost batch, so the case must wait for the resend.
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
   void slowLinksCaseAllowsForABatchThatWasLostJustBefore(long seed) {
@@ -145,7 +145,7 @@ class RunCatalogTest {
     assertThat(report.marks()).containsKey(LivenessCoverage.HANDED_OVER_TO_FASTER_DISKS.text());
   }
 
-  /** Random faults reach this required coverage point so rarely that a campaign could miss it. */
+  /// Random faults reach this required coverage point so rarely that a campaign could miss it.
   @Test
   @Tag("slow")
   void lateCommitCaseCommitsAnEntryAfterTheNextElection() {
@@ -160,7 +160,7 @@ class RunCatalogTest {
         .hasSizeGreaterThanOrEqualTo(2);
   }
 
-  /** Shrinking starts from the recorded plan, which must turn autopilot on by its faults. */
+  /// Shrinking starts from the recorded plan, which must turn autopilot on by its faults.
   @Test
   @Tag("slow")
   void autopilotRunRepeatsFromItsRecordedPlanAndCanBeDrawn(@TempDir Path directory)

@@ -11,10 +11,8 @@ import java.util.Locale;
 import java.util.function.BiConsumer;
 import java.util.stream.LongStream;
 
-/**
- * Runs one simulation for each seed in a range. On failure, writes a trace file and reports the
- * command that replays the run. {@code -Dseed=0x5DEE} selects a single seed.
- */
+/// Runs one simulation for each seed in a range. On failure, writes a trace file and reports the
+/// command that replays the run. `-Dseed=0x5DEE` selects a single seed.
 final class SeedRangeRunner {
   private final String test;
 
@@ -22,7 +20,7 @@ final class SeedRangeRunner {
     this.test = test.getSimpleName();
   }
 
-  /** Runs the seed range in parallel, or only the seed set by {@code -Dseed}. */
+  /// Runs the seed range in parallel, or only the seed set by `-Dseed`.
   void run(long first, int count, int nodes, BiConsumer<CampaignRun, RunReport> afterwards) {
     String requestedSeed = System.getProperty("seed");
     LongStream seeds =
@@ -65,7 +63,7 @@ final class SeedRangeRunner {
         seed);
   }
 
-  /** Replays the seed with text tracing, which the first run omits for speed. */
+  /// Replays the seed with text tracing, which the first run omits for speed.
   private static Path writeTrace(long seed, int nodes) {
     Path file = Path.of("target", "sim", String.format(Locale.ROOT, "%X.trace", seed));
     try {

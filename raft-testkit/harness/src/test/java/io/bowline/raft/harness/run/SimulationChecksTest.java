@@ -34,10 +34,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that the run-level checks detect halts, failed recovery, lost liveness and invalid client
- * histories.
- */
+/// Tests that the run-level checks detect halts, failed recovery, lost liveness and invalid client
+/// histories.
 class SimulationChecksTest {
   private static final LedgerOp FIRST = new LedgerOp(1, 0, 5, 0);
   private static final LedgerOp QUERY = new LedgerOp(0, 0, 0, 0);
@@ -58,7 +56,7 @@ class SimulationChecksTest {
     return cluster;
   }
 
-  /** A ledger whose state machine throws on its tenth batch. */
+  /// A ledger whose state machine throws on its tenth batch.
   private static final class ThrowingLedger extends ForwardingLedger {
     @Override
     public Replica<LedgerOp, LedgerAnswer> replica() {
@@ -144,7 +142,7 @@ class SimulationChecksTest {
     assertThat(new CampaignRun(plan, RunObserver.NONE).run().failure()).isNull();
   }
 
-  /** Keeps all nodes partitioned, even after the run heals the network. */
+  /// Keeps all nodes partitioned, even after the run heals the network.
   private static void partitionPermanently(CampaignRun run) {
     Cluster cluster = run.cluster();
     for (int from = 0; from < cluster.size(); from++) {
@@ -232,7 +230,7 @@ class SimulationChecksTest {
         () -> HistoryLinearizabilityChecks.check(service, new RejectingModel()));
   }
 
-  /** A model that rejects every operation. */
+  /// A model that rejects every operation.
   private static final class RejectingModel
       implements Model<Long, Request<LedgerOp>, LedgerAnswer> {
     @Override
@@ -246,7 +244,7 @@ class SimulationChecksTest {
     }
   }
 
-  /** Delegates to {@link Ledger}, so that a test can override one method. */
+  /// Delegates to [Ledger], so that a test can override one method.
   private static class ForwardingLedger implements Served<LedgerOp, LedgerAnswer> {
     private final Ledger ledger = new Ledger();
 

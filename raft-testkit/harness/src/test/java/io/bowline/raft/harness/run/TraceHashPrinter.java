@@ -5,11 +5,11 @@ import io.bowline.raft.testkit.RunReport;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import java.util.Locale;
 
-/** The child process of {@link DeterminismTest}. Runs seeds and prints their trace hashes. */
+/// The child process of [DeterminismTest]. Runs seeds and prints their trace hashes.
 final class TraceHashPrinter {
   private TraceHashPrinter() {}
 
-  /** Prints one line per seed. The arguments are the first seed and the number of seeds. */
+  /// Prints one line per seed. The arguments are the first seed and the number of seeds.
   public static void main(String[] args) {
     long first = Long.decode(args[0]);
     for (long seed = first; seed < first + Long.parseLong(args[1]); seed++) {

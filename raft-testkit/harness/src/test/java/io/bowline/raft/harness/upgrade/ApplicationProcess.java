@@ -8,48 +8,42 @@ import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.transport.Transport;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A simulated application process that embeds Bowline. The upgrade test controls it through this
- * interface, whichever version of the library it runs.
- */
+/// A simulated application process that embeds Bowline. The upgrade test controls it through this
+/// interface, whichever version of the library it runs.
 interface ApplicationProcess {
-  /** Is notified when the process applies a command or its node halts. */
+  /// Is notified when the process applies a command or its node halts.
   interface Observer {
-    /**
-     * Called after a command is applied. {@code state} is a hash of all commands applied so far.
-     */
+    /// Called after a command is applied. `state` is a hash of all commands applied so far.
     void applied(long index, long command, long timeNanos, int applicationLevel, long state);
 
     void halted(String reason);
   }
 
-  /** Receives the outcome of a membership change. */
+  /// Receives the outcome of a membership change.
   interface OutcomeListener {
     void onOutcome(MembershipOutcome outcome);
   }
 
-  /** The ways in which a process can open its group. */
+  /// The ways in which a process can open its group.
   enum StartMode {
     BOOTSTRAP,
     JOIN,
     RESUME
   }
 
-  /** Starts the host. Call this before {@link #open}. */
+  /// Starts the host. Call this before [#open].
   void listen(NodeId id, NodeEnvironment environment, Transport transport);
 
-  /** Opens the group. Returns null on success, or the error message. */
+  /// Opens the group. Returns null on success, or the error message.
   @Nullable String open(StartMode start, int voters, int applicationLevel, Observer observer);
 
   boolean isLeader();
 
-  /** Returns the latest membership, which may be uncommitted. */
+  /// Returns the latest membership, which may be uncommitted.
   Membership membership();
 
-  /**
-   * Returns the application level (the version of the application's commands) that this node
-   * reports to proposers.
-   */
+  /// Returns the application level (the version of the application's commands) that this node
+  /// reports to proposers.
   int applicationLevel();
 
   void change(MemberChange change, OutcomeListener operator);

@@ -7,15 +7,11 @@ import io.bowline.raft.testkit.engine.Simulation;
 import java.util.Map;
 import java.util.TreeMap;
 
-/**
- * Records the command applied at each index, and checks that all replicas agree across builds and
- * restarts.
- */
+/// Records the command applied at each index, and checks that all replicas agree across builds and
+/// restarts.
 final class AppliedHistory {
-  /**
-   * The record of one applied command: the timestamp and the application's version number (level)
-   * that the state machine saw, and the resulting state hash.
-   */
+  /// The record of one applied command: the timestamp and the application's version number (level)
+  /// that the state machine saw, and the resulting state hash.
   record Effect(long command, long timeNanos, int applicationLevel, long state) {}
 
   private final Simulation simulation;
@@ -44,18 +40,16 @@ final class AppliedHistory {
     return byIndex.isEmpty() ? 0 : byIndex.lastKey();
   }
 
-  /** Asserts that exactly the given commands were applied, each at its index. */
+  /// Asserts that exactly the given commands were applied, each at its index.
   void requireExactly(Map<Long, Long> commandsByIndex) {
     Map<Long, Long> commands = new TreeMap<>();
     byIndex.forEach((index, effect) -> commands.put(index, effect.command()));
     assertThat(commands).isEqualTo(commandsByIndex);
   }
 
-  /**
-   * Asserts that the newer release's behavior starts exactly after the log entries that enabled it:
-   * {@code featureRaise} is the index for the library's features, and {@code applicationRaise} for
-   * the application's.
-   */
+  /// Asserts that the newer release's behavior starts exactly after the log entries that enabled
+  /// it: `featureRaise` is the index for the library's features, and `applicationRaise` for the
+  /// application's.
   void requireChangedAt(long featureRaise, long applicationRaise) {
     assertThat(byIndex.firstKey()).isLessThan(Math.min(featureRaise, applicationRaise));
     assertThat(byIndex.lastKey()).isGreaterThan(Math.max(featureRaise, applicationRaise));

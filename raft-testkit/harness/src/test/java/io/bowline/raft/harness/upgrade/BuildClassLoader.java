@@ -8,25 +8,21 @@ import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Loads a private copy of all Bowline classes, so that two versions of the library can run in one
- * JVM. Other classes come from the parent loader.
- */
+/// Loads a private copy of all Bowline classes, so that two versions of the library can run in one
+/// JVM. Other classes come from the parent loader.
 final class BuildClassLoader extends ClassLoader {
   static final String PROJECT_PACKAGE_PREFIX = "io.bowline.";
 
   private final @Nullable Path overrides;
 
-  /**
-   * Creates a loader. Classes in the given directory, if it is not null, override those on the
-   * class path.
-   */
+  /// Creates a loader. Classes in the given directory, if it is not null, override those on the
+  /// class path.
   BuildClassLoader(String name, @Nullable Path overrides) {
     super(name, BuildClassLoader.class.getClassLoader());
     this.overrides = overrides;
   }
 
-  /** Instantiates the given build's version of {@code type}. */
+  /// Instantiates the given build's version of `type`.
   static Object instantiate(ClassLoader build, Class<?> type) {
     try {
       Constructor<?> constructor = build.loadClass(type.getName()).getDeclaredConstructor();

@@ -23,15 +23,13 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Lets classes of one build call classes of another build in a different class loader.
- *
- * <p>Interfaces are proxied. Records are copied by component name, as in the wire protocol: unknown
- * components are skipped and missing components are zero. Entries are copied as bytes, which the
- * receiving build validates. Not thread-safe.
- */
+/// Lets classes of one build call classes of another build in a different class loader.
+///
+/// Interfaces are proxied. Records are copied by component name, as in the wire protocol: unknown
+/// components are skipped and missing components are zero. Entries are copied as bytes, which the
+/// receiving build validates. Not thread-safe.
 final class ClassLoaderBridge {
-  /** Thrown when the receiving build cannot decode a batch of entries. */
+  /// Thrown when the receiving build cannot decode a batch of entries.
   private static final class UndecodableEntriesException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -60,25 +58,21 @@ final class ClassLoaderBridge {
         }
       };
 
-  /**
-   * Maps each object to its copy or proxy in the other class loader, so that passing the same
-   * object twice yields the same counterpart.
-   */
+  /// Maps each object to its copy or proxy in the other class loader, so that passing the same
+  /// object twice yields the same counterpart.
   private final IdentityHashMap<Object, Object> counterparts = new IdentityHashMap<>();
 
   private final Map<Method, Method> methods = new HashMap<>();
 
   private final BiConsumer<List<Object>, String> onUndecodableEntries;
 
-  /**
-   * Creates a bridge. The callback receives the arguments and error message of any call whose
-   * entries cannot be decoded.
-   */
+  /// Creates a bridge. The callback receives the arguments and error message of any call whose
+  /// entries cannot be decoded.
   ClassLoaderBridge(BiConsumer<List<Object>, String> onUndecodableEntries) {
     this.onUndecodableEntries = onUndecodableEntries;
   }
 
-  /** Returns a proxy that exposes an object from another build through this build's interface. */
+  /// Returns a proxy that exposes an object from another build through this build's interface.
   <T> T as(Class<T> type, Object foreign) {
     return type.cast(forwarding(foreign, type));
   }

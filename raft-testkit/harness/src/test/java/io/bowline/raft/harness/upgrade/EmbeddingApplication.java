@@ -32,10 +32,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The test application that embeds Bowline. Each build loads its own copy, linked against that
- * build's library.
- */
+/// The test application that embeds Bowline. Each build loads its own copy, linked against that
+/// build's library.
 final class EmbeddingApplication implements ApplicationProcess {
   private @Nullable RaftHost host;
   private @Nullable RaftNode<Long, Long> node;
@@ -128,10 +126,8 @@ final class EmbeddingApplication implements ApplicationProcess {
             .thenAccept(operator::onOutcome);
   }
 
-  /**
-   * A state machine that hashes every command in order, together with the timestamp and the
-   * application's version number (level) under which it was applied.
-   */
+  /// A state machine that hashes every command in order, together with the timestamp and the
+  /// application's version number (level) under which it was applied.
   private static final class HashChain implements StateMachine<Long, Long>, Snapshottable {
     private final Observer observer;
     private long hash;

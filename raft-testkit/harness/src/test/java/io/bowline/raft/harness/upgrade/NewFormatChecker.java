@@ -10,10 +10,8 @@ import io.bowline.raft.testkit.network.SimulatedNetwork;
 import java.util.EnumSet;
 import java.util.Set;
 
-/**
- * Watches messages and snapshots for data formats that only the newer release understands, and
- * fails the simulation if one appears before the group has enabled them.
- */
+/// Watches messages and snapshots for data formats that only the newer release understands, and
+/// fails the simulation if one appears before the group has enabled them.
 final class NewFormatChecker implements SimulatedNetwork.Observer {
   private final Simulation simulation;
   private final Set<NewFormat> seen = EnumSet.noneOf(NewFormat.class);
@@ -24,10 +22,8 @@ final class NewFormatChecker implements SimulatedNetwork.Observer {
     this.simulation = simulation;
   }
 
-  /**
-   * Stops treating the newer release's formats as errors. Call this just before the request that is
-   * expected to enable them by raising the group's feature level.
-   */
+  /// Stops treating the newer release's formats as errors. Call this just before the request that
+  /// is expected to enable them by raising the group's feature level.
   void allow() {
     allowed = true;
   }
@@ -46,10 +42,8 @@ final class NewFormatChecker implements SimulatedNetwork.Observer {
     }
   }
 
-  /**
-   * Returns whether a heartbeat uses the field that the newer release adds. Reads it by reflection,
-   * because this class is compiled against the current release, which lacks the field.
-   */
+  /// Returns whether a heartbeat uses the field that the newer release adds. Reads it by
+  /// reflection, because this class is compiled against the current release, which lacks the field.
   private static boolean isStamped(Message heartbeat) {
     try {
       return (int) heartbeat.getClass().getMethod(NextRelease.FIELD).invoke(heartbeat) != 0;

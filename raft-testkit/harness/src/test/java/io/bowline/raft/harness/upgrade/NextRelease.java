@@ -14,23 +14,19 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/**
- * Builds a hypothetical future release by patching a copy of the library's sources.
- *
- * <p>Its new feature level adds an entry type for session commands, a heartbeat field and a
- * snapshot section, and truncates apply timestamps to milliseconds. Each change is gated on the
- * feature level, as described in docs/design/architecture.md.
- */
+/// Builds a hypothetical future release by patching a copy of the library's sources.
+///
+/// Its new feature level adds an entry type for session commands, a heartbeat field and a snapshot
+/// section, and truncates apply timestamps to milliseconds. Each change is gated on the feature
+/// level, as described in docs/design/architecture.md.
 final class NextRelease {
   static final int LEVEL = Membership.FEATURE_LEVEL + 1;
   static final int ENTRY_TYPE = 7;
   static final String FIELD = "stamp";
   static final String SECTION = "section of the next release";
 
-  /**
-   * The data formats that the hypothetical next release adds. A node may write them only after the
-   * group has committed the switch to that release's features.
-   */
+  /// The data formats that the hypothetical next release adds. A node may write them only after the
+  /// group has committed the switch to that release's features.
   enum NewFormat {
     ENTRY,
     FIELD,
@@ -76,10 +72,8 @@ final class NextRelease {
 
   private NextRelease() {}
 
-  /**
-   * Compiles the hypothetical next release into {@code classes}. As a deliberate bug, it writes the
-   * formats in {@code early} before the group has enabled them.
-   */
+  /// Compiles the hypothetical next release into `classes`. As a deliberate bug, it writes the
+  /// formats in `early` before the group has enabled them.
   static BuildClassLoader build(Path classes, Set<NewFormat> early) throws IOException {
     List<SeededBug.Edit> edits =
         Stream.of(
@@ -195,10 +189,8 @@ final class NextRelease {
     return new SeededBug.Edit(path, find, put);
   }
 
-  /**
-   * Adds every source that uses {@code FEATURE_LEVEL} for recompilation, because the compiler
-   * inlines that constant.
-   */
+  /// Adds every source that uses `FEATURE_LEVEL` for recompilation, because the compiler inlines
+  /// that constant.
   private static void addSourcesUsingFeatureLevel(Map<String, String> texts) throws IOException {
     MutantCompiler.readLibrary(ROOT)
         .forEach((file, text) -> {
@@ -208,7 +200,7 @@ final class NextRelease {
         });
   }
 
-  /** Returns this JVM's combined module path and class path. */
+  /// Returns this JVM's combined module path and class path.
   private static String builtClasses() {
     String modules = System.getProperty("jdk.module.path");
     String classes = System.getProperty("java.class.path");

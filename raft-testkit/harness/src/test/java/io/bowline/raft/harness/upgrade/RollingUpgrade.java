@@ -11,19 +11,15 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.ObjLongConsumer;
 
-/**
- * Simulates the rolling upgrade in docs/operations/upgrade.md under load, with crashes, rollbacks
- * and operator mistakes. This class is loaded with the newer of the two library versions, so that
- * the simulated network can carry the messages of both.
- */
+/// Simulates the rolling upgrade in docs/operations/upgrade.md under load, with crashes, rollbacks
+/// and operator mistakes. This class is loaded with the newer of the two library versions, so that
+/// the simulated network can carry the messages of both.
 final class RollingUpgrade {
   private static final MemberChange FEATURE = new MemberChange.RaiseFeatureLevel(NextRelease.LEVEL);
   private static final MemberChange APPLICATION = new MemberChange.RaiseApplicationLevel(2);
 
-  /**
-   * Runs the upgrade scenario for a caller in another class loader. Takes the class loader of the
-   * older library version and a seed.
-   */
+  /// Runs the upgrade scenario for a caller in another class loader. Takes the class loader of the
+  /// older library version and a seed.
   static final class EntryPoint implements ObjLongConsumer<ClassLoader> {
     @Override
     public void accept(ClassLoader currentBuild, long seed) {
@@ -69,10 +65,8 @@ final class RollingUpgrade {
     cluster.formatChecker.assertAllUsedAfter(feature);
   }
 
-  /**
-   * Starts three voters and a learner. One voter may already run the newer release, because a new
-   * group enables only the features that all its members support.
-   */
+  /// Starts three voters and a learner. One voter may already run the newer release, because a new
+  /// group enables only the features that all its members support.
   private void bootstrap() {
     cluster.members.addAll(cluster.machines.subList(0, UpgradableMachine.VOTERS));
     if (cluster.random.nextBoolean()) {
@@ -106,11 +100,9 @@ final class RollingUpgrade {
     cluster.run(10); // Let the peers notice that the previous process has exited.
   }
 
-  /**
-   * Installs the new release on all members, then enables its features by raising the group's level
-   * (version number). Tests rollbacks before and after that step. Returns the index of the log
-   * entry that raised the level.
-   */
+  /// Installs the new release on all members, then enables its features by raising the group's
+  /// level (version number). Tests rollbacks before and after that step. Returns the index of the
+  /// log entry that raised the level.
   private long upgrade(MemberChange raise, String level, Release from, Release to) {
     List<UpgradableMachine> order = cluster.shuffledMembers();
     for (int i = 0; i < order.size(); i++) {
@@ -138,10 +130,8 @@ final class RollingUpgrade {
     return index;
   }
 
-  /**
-   * Checks that the old release can run on logs and snapshots that the new release wrote, as long
-   * as the group has not enabled the new features.
-   */
+  /// Checks that the old release can run on logs and snapshots that the new release wrote, as long
+  /// as the group has not enabled the new features.
   private void checkRollbackBeforeLevelIncrease(MemberChange raise, Release from, Release to) {
     cluster.run(3_000);
     UpgradableMachine one = cluster.shuffledMembers().getFirst();
@@ -150,10 +140,8 @@ final class RollingUpgrade {
     cluster.restartWithRelease(one, to);
   }
 
-  /**
-   * Checks that a leader can return to the old release while the entry that enables the new
-   * features is uncommitted and exists only in its own log.
-   */
+  /// Checks that a leader can return to the old release while the entry that enables the new
+  /// features is uncommitted and exists only in its own log.
   private void checkRollbackWithUncommittedIncrease(MemberChange raise, Release from, Release to) {
     UpgradableMachine leader = connectedLeader();
     int before = sumOfLevels(leader);
@@ -178,19 +166,15 @@ final class RollingUpgrade {
     return settings.featureLevel() + settings.applicationLevel();
   }
 
-  /**
-   * Returns the leader after giving it time to complete a handshake with every restarted member.
-   */
+  /// Returns the leader after giving it time to complete a handshake with every restarted member.
   private UpgradableMachine connectedLeader() {
     cluster.run(2_000);
     cluster.awaitProgress();
     return cluster.leader();
   }
 
-  /**
-   * Returns a member to the old release after it has announced support for the new features, but
-   * before it receives the committed entry that enables them. Returns that entry's index.
-   */
+  /// Returns a member to the old release after it has announced support for the new features, but
+  /// before it receives the committed entry that enables them. Returns that entry's index.
   private long raiseLevelWhileMemberIsUnreachable(
       MemberChange raise, UpgradableMachine leader, UpgradableMachine earlyRollback, Release from) {
     cluster.setStalled(leader, earlyRollback, true);
@@ -204,10 +188,8 @@ final class RollingUpgrade {
     return index;
   }
 
-  /**
-   * Returns a member to the old release so that it reconnects while the entry that enables the new
-   * features is still uncommitted. Returns that entry's index.
-   */
+  /// Returns a member to the old release so that it reconnects while the entry that enables the new
+  /// features is still uncommitted. Returns that entry's index.
   private long raiseLevelWhileMemberRollsBack(
       MemberChange raise, UpgradableMachine leader, UpgradableMachine earlyRollback, Release from) {
     List<UpgradableMachine> others =
@@ -222,10 +204,8 @@ final class RollingUpgrade {
     return UpgradeCluster.indexOf(cluster.awaitOutcome(pending));
   }
 
-  /**
-   * Asserts that a node on the old release fails to start or halts once the group has enabled the
-   * new features, applies no later entry, and recovers when it is upgraded.
-   */
+  /// Asserts that a node on the old release fails to start or halts once the group has enabled the
+  /// new features, applies no later entry, and recovers when it is upgraded.
   private void assertStopsUntilUpgraded(
       UpgradableMachine machine, String level, long raise, Release supportedRelease) {
     cluster.await(machine.id() + " stops", () -> !machine.isUp());

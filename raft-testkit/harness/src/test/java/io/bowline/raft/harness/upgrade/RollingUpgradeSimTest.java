@@ -13,10 +13,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Runs {@link RollingUpgrade} from the current code to a hypothetical next release, which {@link
- * NextRelease} builds. {@code -Dseed=N} runs a single seed.
- */
+/// Runs [RollingUpgrade] from the current code to a hypothetical next release, which [NextRelease]
+/// builds. `-Dseed=N` runs a single seed.
 @Tag("slow")
 class RollingUpgradeSimTest {
   @TempDir Path classes;

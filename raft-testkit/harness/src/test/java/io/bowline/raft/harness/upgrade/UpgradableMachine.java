@@ -22,17 +22,13 @@ import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A simulated machine whose disk and clock persist while different releases are installed and run
- * on it.
- */
+/// A simulated machine whose disk and clock persist while different releases are installed and run
+/// on it.
 final class UpgradableMachine implements ApplicationProcess.Observer {
   static final int VOTERS = 3;
 
-  /**
-   * The software installed on a machine: a version of the library, and the version number (level)
-   * of the application that embeds it.
-   */
+  /// The software installed on a machine: a version of the library, and the version number (level)
+  /// of the application that embeds it.
   record Release(ClassLoader build, int applicationLevel) {}
 
   private record Running(ProcessLifetime life, ProcessDisk disk, ApplicationProcess program) {}
@@ -81,7 +77,7 @@ final class UpgradableMachine implements ApplicationProcess.Observer {
     return release.equals(one);
   }
 
-  /** Selects the release that the next start runs. */
+  /// Selects the release that the next start runs.
   void install(Release next) {
     release = next;
   }
@@ -122,7 +118,7 @@ final class UpgradableMachine implements ApplicationProcess.Observer {
     }
   }
 
-  /** Kills the process and, with probability 0.3, also cuts the power. */
+  /// Kills the process and, with probability 0.3, also cuts the power.
   void kill() {
     Running process = running;
     if (process != null) {
@@ -159,17 +155,17 @@ final class UpgradableMachine implements ApplicationProcess.Observer {
     return Objects.requireNonNull(running, () -> id() + " is down: " + stopReason).program();
   }
 
-  /** Returns why the last start failed or the node halted, or null if neither happened. */
+  /// Returns why the last start failed or the node halted, or null if neither happened.
   @Nullable String stopReason() {
     return stopReason;
   }
 
-  /** Returns the index of the last command applied since the process started. */
+  /// Returns the index of the last command applied since the process started.
   long lastCommandIndex() {
     return lastCommandIndex;
   }
 
-  /** Returns whether the first page of any snapshot file contains the text. */
+  /// Returns whether the first page of any snapshot file contains the text.
   boolean anySnapshotContains(String text) {
     Path directory = Names.DIRECTORY.resolve(SnapshotFiles.DIRECTORY);
     for (String name : disk.list(directory)) {

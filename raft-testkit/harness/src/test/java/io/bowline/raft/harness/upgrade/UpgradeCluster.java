@@ -18,10 +18,8 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
-/**
- * The simulated cluster of the upgrade test: five machines, one client, and the operator's actions
- * on them.
- */
+/// The simulated cluster of the upgrade test: five machines, one client, and the operator's actions
+/// on them.
 final class UpgradeCluster {
   private static final int MACHINES = 5;
   private static final long TIMEOUT_NANOS = 30_000_000_000L;
@@ -35,7 +33,7 @@ final class UpgradeCluster {
   final WriteWorkload load;
   final List<UpgradableMachine> machines = new ArrayList<>();
 
-  /** The machines that are currently voters or learners. */
+  /// The machines that are currently voters or learners.
   final List<UpgradableMachine> members = new ArrayList<>();
 
   private final SimulatedNetwork network;
@@ -76,7 +74,7 @@ final class UpgradeCluster {
     }
   }
 
-  /** Waits until every member has applied a command that no member had applied before this call. */
+  /// Waits until every member has applied a command that no member had applied before this call.
   void awaitProgress() {
     long before = applied.lastIndex();
     await(
@@ -106,10 +104,8 @@ final class UpgradeCluster {
     return shuffledMembers().stream().filter(m -> m != spared).findFirst().orElseThrow();
   }
 
-  /**
-   * Restarts the machine with the given release. Sometimes also crashes another member during the
-   * downtime.
-   */
+  /// Restarts the machine with the given release. Sometimes also crashes another member during the
+  /// downtime.
   void restartWithRelease(UpgradableMachine machine, Release release) {
     machine.kill();
     machine.install(release);
@@ -124,7 +120,7 @@ final class UpgradeCluster {
     awaitProgress();
   }
 
-  /** Stalls or resumes messages from one machine to another without closing their connections. */
+  /// Stalls or resumes messages from one machine to another without closing their connections.
   void setStalled(UpgradableMachine from, UpgradableMachine to, boolean held) {
     network.delay(from.slot(), to.slot(), held);
   }
@@ -135,7 +131,7 @@ final class UpgradeCluster {
 
   // ---- Membership changes
 
-  /** Submits a change and returns an empty list, to which the outcome is added later. */
+  /// Submits a change and returns an empty list, to which the outcome is added later.
   List<MembershipOutcome> submitChange(UpgradableMachine at, MemberChange change) {
     List<MembershipOutcome> answer = new ArrayList<>();
     at.program().change(change, answer::add);
@@ -147,7 +143,7 @@ final class UpgradeCluster {
     return pending.getFirst();
   }
 
-  /** Submits a change to the current leader, retrying after transient refusals. */
+  /// Submits a change to the current leader, retrying after transient refusals.
   private MembershipOutcome changeWithRetries(MemberChange change) {
     MembershipOutcome outcome = awaitOutcome(submitChange(leader(), change));
     for (int tries = 0; tries < 100 && isTransientRefusal(outcome); tries++) {
@@ -171,10 +167,8 @@ final class UpgradeCluster {
     return ((MembershipOutcome.Done) outcome).index();
   }
 
-  /**
-   * Asserts that the change is refused as {@code TOO_OLD}, with a message that names one of the
-   * outdated machines.
-   */
+  /// Asserts that the change is refused as `TOO_OLD`, with a message that names one of the outdated
+  /// machines.
   void assertRefusedAsTooOld(MemberChange change, List<UpgradableMachine> old) {
     assertThat(changeWithRetries(change))
         .isInstanceOfSatisfying(

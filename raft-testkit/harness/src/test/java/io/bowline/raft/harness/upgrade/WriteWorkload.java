@@ -21,7 +21,7 @@ import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
-/** A client that writes continuously and fails the simulation if any command does not commit. */
+/// A client that writes continuously and fails the simulation if any command does not commit.
 final class WriteWorkload {
   private static final long MEAN_PAUSE_NANOS = 40_000_000;
 
@@ -55,7 +55,7 @@ final class WriteWorkload {
             .open();
   }
 
-  /** Submits a command and schedules the next one, until {@link #stop} is called. */
+  /// Submits a command and schedules the next one, until [#stop] is called.
   void write() {
     if (stopped) {
       return;
@@ -83,7 +83,7 @@ final class WriteWorkload {
     return acknowledged.size() == submitted;
   }
 
-  /** Returns the acknowledged commands by log index. */
+  /// Returns the acknowledged commands by log index.
   Map<Long, Long> acknowledged() {
     return acknowledged;
   }

@@ -1,7 +1,5 @@
-/**
- * Tests rolling upgrades by running two builds of the library in one simulation. {@code
- * RollingUpgrade} is the scenario, and {@code NextRelease} creates the newer build.
- */
+/// Tests rolling upgrades by running two builds of the library in one simulation. `RollingUpgrade`
+/// is the scenario, and `NextRelease` creates the newer build.
 @NullMarked
 package io.bowline.raft.harness.upgrade;
 

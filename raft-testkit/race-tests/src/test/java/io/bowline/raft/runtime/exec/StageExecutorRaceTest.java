@@ -10,7 +10,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.pastalab.fray.junit.junit5.FrayTestExtension;
 import org.pastalab.fray.junit.junit5.annotations.FrayTest;
 
-/** Submits tasks while the pool's workers park, wake up and exit. */
+/// Submits tasks while the pool's workers park, wake up and exit.
 @ExtendWith(FrayTestExtension.class)
 class StageExecutorRaceTest {
   private static final int ROUNDS = 3;

@@ -8,10 +8,8 @@ import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
 
-/**
- * Real thread pools and files, with a clock that stands still. No heartbeat or deadline can rescue
- * a lost wake-up, and the machine's speed does not affect a schedule.
- */
+/// Real thread pools and files, with a clock that stands still. No heartbeat or deadline can rescue
+/// a lost wake-up, and the machine's speed does not affect a schedule.
 public final class TimerlessEnvironment implements NodeEnvironment {
   private static final long NOW = 1_000_000_000;
 

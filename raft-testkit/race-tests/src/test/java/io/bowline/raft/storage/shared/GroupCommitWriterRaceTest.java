@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.pastalab.fray.junit.junit5.FrayTestExtension;
 import org.pastalab.fray.junit.junit5.annotations.FrayTest;
 
-/** Queues writes while a flush of the shared log starts and finishes. */
+/// Queues writes while a flush of the shared log starts and finishes.
 @ExtendWith(FrayTestExtension.class)
 class GroupCommitWriterRaceTest {
   private static SharedLog open(ScratchDirectory directory) throws StorageException {
@@ -33,7 +33,7 @@ class GroupCommitWriterRaceTest {
         new SharedLog.Dependencies(new FileDisk(), Races::fork, _ -> {}, new SplittableRandom(1)));
   }
 
-  /** Writes an empty block, and returns the write's failure. */
+  /// Writes an empty block, and returns the write's failure.
   private static Optional<IOException> write(SharedLog log, boolean requiresProof) {
     CompletableFuture<Optional<IOException>> done = new CompletableFuture<>();
     log.commitWriter.writeAsync(

@@ -12,12 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks that each watch (a wait for an index to be applied) completes once and within its timeout,
- * and succeeds only after the requested voters have applied the index.
- */
+/// Checks that each watch (a wait for an index to be applied) completes once and within its
+/// timeout, and succeeds only after the requested voters have applied the index.
 public final class AppliedIndexWatchChecks {
-  /** A pending wait for an index to be applied. */
+  /// A pending wait for an index to be applied.
   public final class Watch {
     private final int slot;
     private final long index;
@@ -34,7 +32,7 @@ public final class AppliedIndexWatchChecks {
       this.frozenBefore = pauses.frozen(slot);
     }
 
-    /** Checks the outcome that the node returned. */
+    /// Checks the outcome that the node returned.
     public void ended(@Nullable Outcome<Long> outcome) {
       if (outcome == null || !open.remove(this)) {
         throw simulation.failure(
@@ -83,17 +81,13 @@ public final class AppliedIndexWatchChecks {
     this.pauses = pauses;
   }
 
-  /**
-   * Enables the check that the voters have really applied an index when a wait for it succeeds.
-   * Called only for the group whose applied indexes the simulator tracks.
-   */
+  /// Enables the check that the voters have really applied an index when a wait for it succeeds.
+  /// Called only for the group whose applied indexes the simulator tracks.
   public void setAppliedIndexTracker(AppliedIndexTracker seen) {
     applied = seen;
   }
 
-  /**
-   * Records that a caller has started to wait, with a timeout, for voters to apply {@code index}.
-   */
+  /// Records that a caller has started to wait, with a timeout, for voters to apply `index`.
   public Watch started(int slot, long index, Reach reach, long withinNanos) {
     Watch watch = new Watch(slot, index, reach, withinNanos);
     open.add(watch);

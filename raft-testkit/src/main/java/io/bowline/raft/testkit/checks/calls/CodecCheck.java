@@ -13,13 +13,11 @@ import java.util.Arrays;
 import java.util.Objects;
 import java.util.function.Supplier;
 
-/**
- * Enforces {@code CODEC}: a request must equal its decoded copy. No model can check that, because
- * it sees decoded commands, as the handlers do.
- *
- * <p>Only a certain difference counts. A class without {@code equals} does not say which of its
- * fields belong to its value, so such a part of a request is not compared.
- */
+/// Enforces `CODEC`: a request must equal its decoded copy. No model can check that, because it
+/// sees decoded commands, as the handlers do.
+///
+/// Only a certain difference counts. A class without `equals` does not say which of its fields
+/// belong to its value, so such a part of a request is not compared.
 public final class CodecCheck {
   private final Simulation simulation;
 
@@ -27,12 +25,12 @@ public final class CodecCheck {
     this.simulation = simulation;
   }
 
-  /** Checks a command or a plain query, which the codec has encoded to these bytes. */
+  /// Checks a command or a plain query, which the codec has encoded to these bytes.
   <C> void onCommand(Codec<C> codec, C command, byte[] bytes) {
     check("", codec, command, () -> bytes);
   }
 
-  /** Checks the request of a typed read or watch. */
+  /// Checks the request of a typed read or watch.
   public <Q> void onRequest(QueryType<Q, ?> type, Q request) {
     check(type.name() + " ", type.requests(), request, () -> type.requests().encode(request));
   }
@@ -64,7 +62,7 @@ public final class CodecCheck {
                 + ". Fix the codec, or generate normalized requests if it normalizes on purpose"));
   }
 
-  /** Compares the fields first, because only that work is bounded. */
+  /// Compares the fields first, because only that work is bounded.
   private static boolean differ(Object a, Object b) {
     return !Objects.equals(Fields.forCertainEquals(a), Fields.forCertainEquals(b))
         && !Objects.deepEquals(a, b);

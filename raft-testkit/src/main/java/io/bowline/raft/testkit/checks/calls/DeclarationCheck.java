@@ -9,13 +9,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/**
- * Compares the declarations of two versions of a service. Unlike a run, it also covers the tables
- * and commands that the generators omit.
- *
- * <p>It applies only if the new version declares tables. Any other service may set its levels on
- * the group's builder, which the simulator does not see.
- */
+/// Compares the declarations of two versions of a service. Unlike a run, it also covers the tables
+/// and commands that the generators omit.
+///
+/// It applies only if the new version declares tables. Any other service may set its levels on the
+/// group's builder, which the simulator does not see.
 public final class DeclarationCheck {
   private DeclarationCheck() {}
 
@@ -24,7 +22,7 @@ public final class DeclarationCheck {
         && !machine.serviceDeclaration().tables().isEmpty();
   }
 
-  /** Throws an {@link AssertionError} if the version cannot follow its previous one. */
+  /// Throws an [AssertionError] if the version cannot follow its previous one.
   public static void requireCompatible(Served<?, ?> current) {
     Served<?, ?> previous = current.previousVersion();
     if (previous == null

@@ -18,15 +18,13 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks that a run's client calls are linearizable, using only requests, replies and their timing.
- * Other checks trust the log index in each reply, so this one finds bugs that they miss when a node
- * reports a wrong index.
- */
+/// Checks that a run's client calls are linearizable, using only requests, replies and their
+/// timing. Other checks trust the log index in each reply, so this one finds bugs that they miss
+/// when a node reports a wrong index.
 public final class HistoryLinearizabilityChecks {
   private HistoryLinearizabilityChecks() {}
 
-  /** Fails the run and saves the history to a file if the history is not linearizable. */
+  /// Fails the run and saves the history to a file if the history is not linearizable.
   public static <S, C, R> void check(
       ServiceRunContext<C, R> service, Model<S, Request<C>, R> model) {
     check(service.simulation(), new LinearizabilityChecker<>(model), operations(service));
@@ -59,10 +57,8 @@ public final class HistoryLinearizabilityChecks {
     }
   }
 
-  /**
-   * Converts the calls to operations. Omits rejected calls, which had no effect, and stale reads,
-   * which guarantee no order. Keeps unanswered calls because they may have taken effect.
-   */
+  /// Converts the calls to operations. Omits rejected calls, which had no effect, and stale reads,
+  /// which guarantee no order. Keeps unanswered calls because they may have taken effect.
   static <C, R> List<Operation<Request<C>, R>> operations(ServiceRunContext<C, R> service) {
     List<Operation<Request<C>, R>> operations = new ArrayList<>();
     for (RecordedCall<C> call : service.history().calls()) {

@@ -8,19 +8,15 @@ import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 
-/**
- * Records the commands that nodes propose by themselves: ticks, and the commands of leader tasks.
- * They get negative serial numbers, so that they are checked like any command but do not count as
- * client calls.
- */
+/// Records the commands that nodes propose by themselves: ticks, and the commands of leader tasks.
+/// They get negative serial numbers, so that they are checked like any command but do not count as
+/// client calls.
 public final class LeaderCommands<C> {
-  /**
-   * A command that a node proposed.
-   *
-   * @param term the only term in which it may enter the log, or 0 for a tick or another command
-   *     that was not proposed through a task's leadership
-   * @param position its start among the starts and completions of all calls
-   */
+  /// A command that a node proposed.
+  ///
+  /// @param term the only term in which it may enter the log, or 0 for a tick or another command
+  ///   that was not proposed through a task's leadership
+  /// @param position its start among the starts and completions of all calls
   public record Proposed<C>(
       long serial, C command, int slot, long term, long requestedAt, long position) {}
 
@@ -34,7 +30,7 @@ public final class LeaderCommands<C> {
     this.service = service;
   }
 
-  /** Returns the command codec of a node. It numbers each command that is not a client's call. */
+  /// Returns the command codec of a node. It numbers each command that is not a client's call.
   public Codec<C> codec(int slot) {
     SerialCodec<C> commands = service.commands();
     return new Codec<>() {
@@ -62,7 +58,7 @@ public final class LeaderCommands<C> {
     };
   }
 
-  /** Makes a proposal, and records that it is tied to the given term. */
+  /// Makes a proposal, and records that it is tied to the given term.
   public <T> T inTerm(long term, Supplier<T> proposal) {
     proposingTerm = term;
     try {
@@ -80,10 +76,8 @@ public final class LeaderCommands<C> {
     return proposed;
   }
 
-  /**
-   * Lets the group become idle, although its timers may repeat and its tasks may never finish.
-   * Later deadlines than the given one get no tick, and tasks can propose nothing more.
-   */
+  /// Lets the group become idle, although its timers may repeat and its tasks may never finish.
+  /// Later deadlines than the given one get no tick, and tasks can propose nothing more.
   public void end(long deadline) {
     lastDeadline = deadline;
     ended = true;
@@ -93,7 +87,7 @@ public final class LeaderCommands<C> {
     return ended;
   }
 
-  /** Returns the part of a state machine's answer that its node gets to see. */
+  /// Returns the part of a state machine's answer that its node gets to see.
   public OptionalLong limit(OptionalLong deadline) {
     return deadline.orElse(0) > lastDeadline ? OptionalLong.empty() : deadline;
   }

@@ -13,20 +13,17 @@ import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks leader leases. A voter grants a lease in a heartbeat reply, by promising not to start an
- * election or grant a vote or pre-vote for some time. It must keep that promise until it expires or
- * the leader releases it, even across terms and restarts. The group settings on the voter's disk
- * must allow a lease of that duration. A restart may end the promise early only if the group has
- * since committed a shorter {@code leaseBound}.
- *
- * <p>Also tracks how long each leader may rely on these promises. Like the leader, this class
- * measures each one from the time at which the heartbeat was sent.
- */
+/// Checks leader leases. A voter grants a lease in a heartbeat reply, by promising not to start an
+/// election or grant a vote or pre-vote for some time. It must keep that promise until it expires
+/// or the leader releases it, even across terms and restarts. The group settings on the voter's
+/// disk must allow a lease of that duration. A restart may end the promise early only if the group
+/// has since committed a shorter `leaseBound`.
+///
+/// Also tracks how long each leader may rely on these promises. Like the leader, this class
+/// measures each one from the time at which the heartbeat was sent.
 final class LeaseChecks implements SimulatedNetwork.Observer {
-  /**
-   * A replica's latest lease grant, and the earliest time at which it can expire given clock drift.
-   */
+  /// A replica's latest lease grant, and the earliest time at which it can expire given clock
+  /// drift.
   private record Grant(
       @Nullable Peer directory, int life, long term, long askedAt, long nanos, long until) {}
 
@@ -35,22 +32,18 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
   private final HeartbeatRoundTimes rounds;
   private final @Nullable Grant[] grants;
 
-  /**
-   * For each node, the latest term in which a leader released it from its lease promise not to vote
-   * for another node.
-   */
+  /// For each node, the latest term in which a leader released it from its lease promise not to
+  /// vote for another node.
   private final long[] released;
 
-  /** The latest time until which a lease grant may be relied on, by leader and voter. */
+  /// The latest time until which a lease grant may be relied on, by leader and voter.
   private final long[][] validUntil;
 
-  /**
-   * For each leader, when its lease was last invalidated. Replies to heartbeats sent before that
-   * time do not renew the lease.
-   */
+  /// For each leader, when its lease was last invalidated. Replies to heartbeats sent before that
+  /// time do not renew the lease.
   private final long[] endedAt;
 
-  /** Per node, the latest term in which it was leader. */
+  /// Per node, the latest term in which it was leader.
   private final long[] leaderTerm;
 
   private final long[] releaseSentTerm;
@@ -69,7 +62,7 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
     protocol.members().watch(entry -> membershipAppended(entry.id().term()));
   }
 
-  /** Whether the leader may have held a lease at any moment since the given time. */
+  /// Whether the leader may have held a lease at any moment since the given time.
   boolean mayHaveHeldLease(int leader, long since) {
     return protocol.isQuorumWith(leader, since, voter -> validUntil[leader][voter] >= since);
   }
@@ -148,11 +141,9 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
     return runs ? grant : null;
   }
 
-  /**
-   * Whether the voter has restarted, and a later membership no longer allows a grant that long. A
-   * restarted voter knows only the bounds from the committed membership on. That is safe, because
-   * the membership's entry ended the leader's lease (protocol.md rule 31).
-   */
+  /// Whether the voter has restarted, and a later membership no longer allows a grant that long. A
+  /// restarted voter knows only the bounds from the committed membership on. That is safe, because
+  /// the membership's entry ended the leader's lease (protocol.md rule 31).
   private boolean mayBeForgotten(int slot, Grant grant) {
     return grant.life() < protocol.elections().startCount(slot)
         && protocol.members().history().stream()
@@ -184,10 +175,8 @@ final class LeaseChecks implements SimulatedNetwork.Observer {
     }
   }
 
-  /**
-   * Whether the group settings on the node's disk allow a lease of this duration, so that the node
-   * would still honour it after a restart.
-   */
+  /// Whether the group settings on the node's disk allow a lease of this duration, so that the node
+  /// would still honour it after a restart.
   private boolean isAllowed(int slot, long nanos) {
     Membership founding = protocol.members().bootstrapRecord();
     if (founding != null && founding.settings().leaseBoundNanos() >= nanos) {

@@ -23,16 +23,14 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Presents an older version of a service with the types of the current one, so that one cluster and
- * one set of checks can hold both. Commands and replies cross between the versions as bytes, as
- * they do between real nodes.
- *
- * @param <C> the current command type
- * @param <R> the current reply type
- * @param <D> the older command type
- * @param <S> the older reply type
- */
+/// Presents an older version of a service with the types of the current one, so that one cluster
+/// and one set of checks can hold both. Commands and replies cross between the versions as bytes,
+/// as they do between real nodes.
+///
+/// @param <C> the current command type
+/// @param <R> the current reply type
+/// @param <D> the older command type
+/// @param <S> the older reply type
 record PreviousVersion<C, R, D, S>(Served<C, R> current, Served<D, S> old, CommandBytes<C> bytes)
     implements Served<C, R> {
   @Override
@@ -91,7 +89,7 @@ record PreviousVersion<C, R, D, S>(Served<C, R> current, Served<D, S> old, Comma
     return proxy(replica, Replica.class);
   }
 
-  /** Gives a handler the types with which the run's workload calls its query, if it does. */
+  /// Gives a handler the types with which the run's workload calls its query, if it does.
   private QueryType.Handler<?, ?> convert(QueryType.Handler<?, ?> handler) {
     for (QueryWorkload<?, ?> workload : current.typedQueries()) {
       if (workload.type().name().equals(handler.type().name())) {
@@ -110,7 +108,7 @@ record PreviousVersion<C, R, D, S>(Served<C, R> current, Served<D, S> old, Comma
     });
   }
 
-  /** A proxy keeps every optional interface of the target, which a node finds with instanceof. */
+  /// A proxy keeps every optional interface of the target, which a node finds with instanceof.
   // The cast is safe because the handler converts every value of the older types.
   @SuppressWarnings({"unchecked", "TypeParameterUnusedInFormals"})
   private <T extends StateMachine<C, R>> T proxy(StateMachine<D, S> target, Class<?> required) {

@@ -14,23 +14,21 @@ import io.bowline.raft.testkit.network.SimulatedNetwork;
 import java.util.HashMap;
 import java.util.Map;
 
-/**
- * Checks that a node serves a linearizable read only after leadership was confirmed: by heartbeats
- * sent after the read was requested, by a valid lease, or by the leader's reply to a ReadIndex
- * request.
- *
- * <p>Before the leader answers a ReadIndex request, a quorum must acknowledge a later heartbeat
- * (Raft thesis, section 6.4). This is unnecessary if the leader and the requester are in the same
- * term and form a quorum by themselves. A node must never reuse a ReadIndex request number.
- */
+/// Checks that a node serves a linearizable read only after leadership was confirmed: by heartbeats
+/// sent after the read was requested, by a valid lease, or by the leader's reply to a ReadIndex
+/// request.
+///
+/// Before the leader answers a ReadIndex request, a quorum must acknowledge a later heartbeat (Raft
+/// thesis, section 6.4). This is unnecessary if the leader and the requester are in the same term
+/// and form a quorum by themselves. A node must never reuse a ReadIndex request number.
 public final class ReadChecks implements SimulatedNetwork.Observer {
-  /** Identifies a ReadIndex request at the leader that received it. */
+  /// Identifies a ReadIndex request at the leader that received it.
   private record RequestKey(int leader, int asker, long number) {}
 
-  /** The time and the commit index when a ReadIndex request first arrived. */
+  /// The time and the commit index when a ReadIndex request first arrived.
   private record Arrival(long at, long committed) {}
 
-  /** The sender's term and the commit index when a ReadIndex request was sent. */
+  /// The sender's term and the commit index when a ReadIndex request was sent.
   private record Departure(long term, long committed) {}
 
   private final Simulation simulation;
@@ -39,21 +37,19 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
   private final HeartbeatRoundTimes rounds = new HeartbeatRoundTimes();
   private final LeaseChecks leases;
 
-  /** ReadIndex requests by sender and request number, across restarts. */
+  /// ReadIndex requests by sender and request number, across restarts.
   private final Map<Integer, Map<Long, Departure>> sentRequests = new HashMap<>();
 
   private final Map<RequestKey, Arrival> arrivals = new HashMap<>();
 
-  /** Send time of the latest acknowledged heartbeat round, by leader and peer. */
+  /// Send time of the latest acknowledged heartbeat round, by leader and peer.
   private final long[][] answeredRoundOf;
 
-  /** When each node last received a ReadIndex reply. */
+  /// When each node last received a ReadIndex reply.
   private final long[] answeredAt;
 
-  /**
-   * For each node, the time until which it may act on a wrong number from a message that the
-   * simulator corrupted.
-   */
+  /// For each node, the time until which it may act on a wrong number from a message that the
+  /// simulator corrupted.
   private final long[] misledUntil;
 
   public ReadChecks(
@@ -67,7 +63,7 @@ public final class ReadChecks implements SimulatedNetwork.Observer {
     this.misledUntil = new long[nodes];
   }
 
-  /** Checks that the node was entitled to serve a read requested at {@code askedAt}. */
+  /// Checks that the node was entitled to serve a read requested at `askedAt`.
   public void checkRead(int slot, long askedAt, ReadMode mode) {
     if (mode instanceof ReadMode.Lease && !contact.isConfirmed(slot, askedAt)) {
       if (!leases.mayHaveHeldLease(slot, askedAt)

@@ -7,18 +7,16 @@ import io.bowline.raft.testkit.engine.Prng;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Chooses random read modes for a run. In one run out of four, all reads are linearizable. */
+/// Chooses random read modes for a run. In one run out of four, all reads are linearizable.
 public final class ReadModeGenerator {
   private static final long MILLI = 1_000_000L;
 
   private final Prng random;
   private final boolean areMixed;
 
-  /**
-   * Whether read modes that can return stale data may be chosen. False when simulating a user's
-   * state machine, because the user's checks expect every read to be up to date, even when clocks
-   * fail.
-   */
+  /// Whether read modes that can return stale data may be chosen. False when simulating a user's
+  /// state machine, because the user's checks expect every read to be up to date, even when clocks
+  /// fail.
   private final boolean mayBeStale;
 
   private BooleanSupplier hasLeases = () -> false;
@@ -29,24 +27,23 @@ public final class ReadModeGenerator {
     this.areMixed = random.nextInt(4) > 0;
   }
 
-  /**
-   * Sets how to find out whether leases are enabled. Without leases, lease reads are rarely chosen.
-   */
+  /// Sets how to find out whether leases are enabled. Without leases, lease reads are rarely
+  /// chosen.
   public void setLeasesEnabled(BooleanSupplier on) {
     hasLeases = on;
   }
 
-  /** Whether leases are currently enabled. */
+  /// Whether leases are currently enabled.
   public boolean hasLeases() {
     return hasLeases.getAsBoolean();
   }
 
-  /** Whether a read was rejected because leases are disabled. */
+  /// Whether a read was rejected because leases are disabled.
   public static boolean hasNoLeases(Refusal refusal) {
     return refusal instanceof Refusal.Invalid invalid && invalid.detail().contains("leaseBound");
   }
 
-  /** Returns the mode, or the closest linearizable mode if stale reads are not allowed. */
+  /// Returns the mode, or the closest linearizable mode if stale reads are not allowed.
   ReadMode allowed(ReadMode mode) {
     if (mayBeStale) {
       return mode;
@@ -54,7 +51,7 @@ public final class ReadModeGenerator {
     return mode.needsLeader() ? ReadMode.linearizable() : ReadMode.anyMember();
   }
 
-  /** Chooses the next mode, given the highest index acknowledged to any client. */
+  /// Chooses the next mode, given the highest index acknowledged to any client.
   ReadMode next(ReadMode.@Nullable AtLeast newest) {
     return allowed(draw(newest));
   }
@@ -73,11 +70,9 @@ public final class ReadModeGenerator {
         : new ReadMode.AtMostOld(random.logUniform(5 * MILLI, 3_000 * MILLI));
   }
 
-  /**
-   * Chooses the minimum index for a read, usually {@code newest} itself. Occasionally returns an
-   * index that does not exist yet, which makes the node wait, or an index labelled as belonging to
-   * a separately bootstrapped group, which the node must reject.
-   */
+  /// Chooses the minimum index for a read, usually `newest` itself. Occasionally returns an index
+  /// that does not exist yet, which makes the node wait, or an index labelled as belonging to a
+  /// separately bootstrapped group, which the node must reject.
   private ReadMode perturb(ReadMode.AtLeast newest) {
     FoundingId here = newest.founding();
     return switch (random.nextInt(16)) {

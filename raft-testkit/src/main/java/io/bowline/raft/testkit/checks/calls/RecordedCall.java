@@ -8,7 +8,7 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** One call of a client, as its {@link CheckedCallHistory} keeps it. */
+/// One call of a client, as its [CheckedCallHistory] keeps it.
 public final class RecordedCall<C> {
   final long serial;
   final Request<C> request;
@@ -53,12 +53,12 @@ public final class RecordedCall<C> {
     return request;
   }
 
-  /** Returns the read mode, which applies only to queries. */
+  /// Returns the read mode, which applies only to queries.
   public ReadMode mode() {
     return mode;
   }
 
-  /** Whether the reply is exempt from the linearizability check. */
+  /// Whether the reply is exempt from the linearizability check.
   public boolean mayBeStale() {
     return mayBeStale;
   }
@@ -71,18 +71,14 @@ public final class RecordedCall<C> {
     return slot;
   }
 
-  /**
-   * Returns the sequence number of this call's start. The starts and completions of all calls are
-   * numbered in the order in which they happen.
-   */
+  /// Returns the sequence number of this call's start. The starts and completions of all calls are
+  /// numbered in the order in which they happen.
   public long invokePosition() {
     return invokePosition;
   }
 
-  /**
-   * Returns the sequence number of this call's completion among the starts and completions of all
-   * calls, or 0 while it is pending.
-   */
+  /// Returns the sequence number of this call's completion among the starts and completions of all
+  /// calls, or 0 while it is pending.
   public long returnPosition() {
     return returnPosition;
   }
@@ -95,10 +91,8 @@ public final class RecordedCall<C> {
     return request.value();
   }
 
-  /**
-   * Makes the call through the function that matches its record. This is a workload's only access
-   * to the value, so it cannot record a query and send a command.
-   */
+  /// Makes the call through the function that matches its record. This is a workload's only access
+  /// to the value, so it cannot record a query and send a command.
   public <T> T send(Function<C, T> commands, BiFunction<C, ReadMode, T> queries) {
     codec.serial(serial);
     try {
@@ -108,22 +102,20 @@ public final class RecordedCall<C> {
     }
   }
 
-  /** Sets the call's timeout. Time during which the caller's machine is paused does not count. */
+  /// Sets the call's timeout. Time during which the caller's machine is paused does not count.
   public void setTimeout(long nanos) {
     timeoutNanos = nanos;
   }
 
-  /**
-   * Sets the kind of call and caller by which latencies are grouped. Has an effect only on a call
-   * that started while no faults were injected.
-   */
+  /// Sets the kind of call and caller by which latencies are grouped. Has an effect only on a call
+  /// that started while no faults were injected.
   public void classify(FaultFreeCallListener.Kind kind, FaultFreeCallListener.Caller caller) {
     if (faultFreeCall != null) {
       faultFreeCall.classify(kind, caller);
     }
   }
 
-  /** Returns the highest index acknowledged to any client before this call started. */
+  /// Returns the highest index acknowledged to any client before this call started.
   long acknowledgedBefore() {
     return acknowledgedBefore;
   }

@@ -15,23 +15,21 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks linearizability using the log index in each reply. A command's index must exceed every
- * index acknowledged before the command started. A query must return the state at its index, and
- * that index must be as recent as its read mode requires.
- */
+/// Checks linearizability using the log index in each reply. A command's index must exceed every
+/// index acknowledged before the command started. A query must return the state at its index, and
+/// that index must be as recent as its read mode requires.
 final class ReplyOrderChecks<C, R> {
-  /** Stands for the bootstrap ID until a reply has named it. */
+  /// Stands for the bootstrap ID until a reply has named it.
   private static final FoundingId UNKNOWN_ID = new FoundingId(-1, -1);
 
-  /** Upper bound on a lease, which is always shorter than the leader's election timeout. */
+  /// Upper bound on a lease, which is always shorter than the leader's election timeout.
   static final long MAX_LEASE_NANOS = 2_000_000_000L;
 
   private final Simulation simulation;
   private final ReferenceLog<C, R> referenceLog;
   private final PauseTracker pauses;
 
-  /** The highest acknowledged index, keyed by the time at which it was reached. */
+  /// The highest acknowledged index, keyed by the time at which it was reached.
   private final TreeMap<Long, Long> acknowledged = new TreeMap<>();
 
   private ReadMode.@Nullable AtLeast newest;
@@ -42,10 +40,8 @@ final class ReplyOrderChecks<C, R> {
     this.pauses = pauses;
   }
 
-  /**
-   * Returns a read mode that requires at least the highest index acknowledged to any client so far,
-   * or null before the first reply.
-   */
+  /// Returns a read mode that requires at least the highest index acknowledged to any client so
+  /// far, or null before the first reply.
   ReadMode.@Nullable AtLeast newest() {
     return newest;
   }
@@ -54,7 +50,7 @@ final class ReplyOrderChecks<C, R> {
     return newest == null ? 0 : newest.index();
   }
 
-  /** Whether a healthy group can serve a read in this mode without further writes. */
+  /// Whether a healthy group can serve a read in this mode without further writes.
   boolean canBeServed(ReadMode mode) {
     return !(mode instanceof ReadMode.AtLeast least)
         || (hasSameBootstrapId(least) && least.index() <= acknowledged());
@@ -64,7 +60,7 @@ final class ReplyOrderChecks<C, R> {
     return newest != null && newest.founding().equals(least.founding());
   }
 
-  /** Returns the group's bootstrap ID, for an outcome that does not name it. */
+  /// Returns the group's bootstrap ID, for an outcome that does not name it.
   FoundingId bootstrapId() {
     return newest == null ? UNKNOWN_ID : newest.founding();
   }
@@ -90,7 +86,7 @@ final class ReplyOrderChecks<C, R> {
     }
   }
 
-  /** Checks that a refusal is consistent with the call's read mode. */
+  /// Checks that a refusal is consistent with the call's read mode.
   void checkRefusal(RecordedCall<C> call, Refusal refusal) {
     ReadMode.AtLeast least = call.mode() instanceof ReadMode.AtLeast asked ? asked : null;
     boolean isFalse = false;
@@ -125,7 +121,7 @@ final class ReplyOrderChecks<C, R> {
     }
   }
 
-  /** Checks that a query's index is as recent as its read mode requires. */
+  /// Checks that a query's index is as recent as its read mode requires.
   void requireIndex(RecordedCall<?> query, Outcome.Committed<?> done) {
     boolean isStale = done.index() < query.acknowledgedBefore();
     if (query.mode() instanceof ReadMode.AtLeast least) {
@@ -174,10 +170,8 @@ final class ReplyOrderChecks<C, R> {
         && pauses.clockMayHaveStoppedSince(query.slot(), query.invoked - MAX_LEASE_NANOS);
   }
 
-  /**
-   * Checks a read with bounded staleness. The node measures age by its own clock, which may run 5%
-   * slow.
-   */
+  /// Checks a read with bounded staleness. The node measures age by its own clock, which may run 5%
+  /// slow.
   private void requireMaxAge(RecordedCall<?> query, long ageNanos, long index) {
     long oldest = query.invoked - ageNanos - ageNanos / 16;
     Map.Entry<Long, Long> then = acknowledged.lowerEntry(oldest);

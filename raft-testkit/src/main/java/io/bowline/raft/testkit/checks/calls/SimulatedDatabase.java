@@ -27,37 +27,33 @@ import java.util.concurrent.Callable;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Keeps an in-memory state machine in a database that gives only the guarantees of {@link
- * SyncableState}.
- *
- * <p>A crash loses the open transaction. A power failure also loses any number of the newest
- * transactions that were not synced. A restore bypasses the database's log, so only a sync makes it
- * durable, even if later transactions survive. A held batch is no transaction yet, so any crash
- * loses it.
- *
- * <p>A transaction holds a view from {@link Snapshottable#snapshot}, so the state machine's views
- * must be cheap and need no closing.
- */
+/// Keeps an in-memory state machine in a database that gives only the guarantees of
+/// [SyncableState].
+///
+/// A crash loses the open transaction. A power failure also loses any number of the newest
+/// transactions that were not synced. A restore bypasses the database's log, so only a sync makes
+/// it durable, even if later transactions survive. A held batch is no transaction yet, so any crash
+/// loses it.
+///
+/// A transaction holds a view from [Snapshottable#snapshot], so the state machine's views must be
+/// cheap and need no closing.
 public final class SimulatedDatabase<C, R>
     implements Replica<C, R>, SyncableState, ComparableState {
-  /**
-   * Which calls fail in a corrupt database. Corruption lasts until {@link #replaceDamagedDatabase}.
-   */
+  /// Which calls fail in a corrupt database. Corruption lasts until [#replaceDamagedDatabase].
   public enum Corruption {
-    /** A cold block: queries, snapshots and scans fail, but no command reads it. */
+    /// A cold block: queries, snapshots and scans fail, but no command reads it.
     TABLE,
-    /** A block of the node's records, which only {@link #stored} reads. */
+    /// A block of the node's records, which only [#stored] reads.
     RECORDS,
-    /** A compaction has read a corrupt block, so every write and sync fails too. */
+    /// A compaction has read a corrupt block, so every write and sync fails too.
     MERGE,
-    /** Like {@link #MERGE}, but the device failed the read. */
+    /// Like [#MERGE], but the device failed the read.
     BAD_SECTOR
   }
 
   private static final String NO_DESCRIPTORS = "injected: Too many open files";
 
-  /** A committed transaction. {@code state} is null if it changed only records. */
+  /// A committed transaction. `state` is null if it changed only records.
   private record Transaction(
       long number, @Nullable StateSnapshot state, List<StateRecord> records) {}
 
@@ -74,7 +70,7 @@ public final class SimulatedDatabase<C, R>
   private @Nullable StateSnapshot durableState;
   private long lastTransaction;
 
-  /** The transaction of a restore that has not been synced yet, or 0. */
+  /// The transaction of a restore that has not been synced yet, or 0.
   private long unsyncedRestore;
 
   private @Nullable Corruption corruption;
@@ -84,47 +80,43 @@ public final class SimulatedDatabase<C, R>
   private boolean lacksDescriptors;
   private boolean failsReads;
 
-  /**
-   * Whether the running node has met a read error, and therefore takes the database for damaged.
-   */
+  /// Whether the running node has met a read error, and therefore takes the database for damaged.
   private boolean hasFailedRead;
 
-  /**
-   * Whether a write has met a lack of descriptors. All writes then fail until it is reopened or
-   * replaced.
-   */
+  /// Whether a write has met a lack of descriptors. All writes then fail until it is reopened or
+  /// replaced.
   private boolean hasStopped;
 
-  /** Creates an empty database. The supplier's state machines must be {@link Snapshottable}. */
+  /// Creates an empty database. The supplier's state machines must be [Snapshottable].
   public SimulatedDatabase(Supplier<? extends Replica<C, R>> emptyMachine) {
     this(emptyMachine, 0);
   }
 
-  /** Creates a database whose full snapshots are larger by {@code paddingBytes}. */
+  /// Creates a database whose full snapshots are larger by `paddingBytes`.
   SimulatedDatabase(Supplier<? extends Replica<C, R>> emptyMachine, int paddingBytes) {
     this.emptyMachine = emptyMachine;
     this.paddingBytes = paddingBytes;
     this.machine = emptyMachine.get();
   }
 
-  /** Returns this database with the timers, queries and other interfaces of its state machine. */
+  /// Returns this database with the timers, queries and other interfaces of its state machine.
   Replica<C, R> withAllInterfaces() {
     return StateMachineProxy.<Replica<C, R>>of(this, machine);
   }
 
-  /** Sets the size that each held batch reports. With 0, the default, it cannot hold writes. */
+  /// Sets the size that each held batch reports. With 0, the default, it cannot hold writes.
   public void setHeldBatchBytes(int bytes) {
     heldBatchBytes = bytes;
   }
 
-  /** Corrupts the database. {@code check} runs just before the node discards it. */
+  /// Corrupts the database. `check` runs just before the node discards it.
   public void corrupt(Corruption kind, Runnable check) {
     failsAsUnreadable = kind == Corruption.BAD_SECTOR;
     corruption = failsAsUnreadable ? Corruption.MERGE : kind;
     beforeRecreate = check;
   }
 
-  /** Fails batches and reopenings with {@code EIO} until the action runs, or the files are new. */
+  /// Fails batches and reopenings with `EIO` until the action runs, or the files are new.
   public Runnable failReads(Runnable check) {
     failsReads = true;
     beforeRecreate = check;
@@ -139,7 +131,7 @@ public final class SimulatedDatabase<C, R>
     }
   }
 
-  /** Whether the database is corrupt, or seems so to its node. */
+  /// Whether the database is corrupt, or seems so to its node.
   public boolean isCorrupt() {
     return corruption != null || failsReads || hasFailedRead;
   }
@@ -148,7 +140,7 @@ public final class SimulatedDatabase<C, R>
     return corruption == Corruption.TABLE || corruption == Corruption.MERGE;
   }
 
-  /** Fills or frees the database's disk. Batches still fit, but syncs fail. */
+  /// Fills or frees the database's disk. Batches still fit, but syncs fail.
   public void setFull(boolean full) {
     isFull = full;
   }
@@ -164,7 +156,7 @@ public final class SimulatedDatabase<C, R>
     }
   }
 
-  /** Starts or ends a shortage in which writes stop the database, and reopening it fails. */
+  /// Starts or ends a shortage in which writes stop the database, and reopening it fails.
   public void setLacksDescriptors(boolean lacks) {
     lacksDescriptors = lacks;
   }
@@ -191,7 +183,7 @@ public final class SimulatedDatabase<C, R>
     return NO_DESCRIPTORS.equals(error.getMessage());
   }
 
-  /** Rewinds the state machine in place, because the node keeps using its query handlers. */
+  /// Rewinds the state machine in place, because the node keeps using its query handlers.
   @Override
   public void reopenDatabase() throws Exception {
     requireReadable();
@@ -211,7 +203,7 @@ public final class SimulatedDatabase<C, R>
     }
   }
 
-  /** The state in memory stays, because the restore that follows replaces it. */
+  /// The state in memory stays, because the restore that follows replaces it.
   @Override
   public void replaceDamagedDatabase() {
     beforeRecreate.run();
@@ -306,7 +298,7 @@ public final class SimulatedDatabase<C, R>
     return machine instanceof ComparableState own ? own.canonicalVersion() : 0;
   }
 
-  /** A database's views outlast later commands, but those of the machine in it need not. */
+  /// A database's views outlast later commands, but those of the machine in it need not.
   private static StateSnapshot isolate(StateSnapshot view) throws Exception {
     if (view.isIsolated()) {
       return view;
@@ -387,7 +379,7 @@ public final class SimulatedDatabase<C, R>
     return 4_096L + paddingBytes;
   }
 
-  /** Loses some of the newest unsynced transactions, and returns whether it lost any. */
+  /// Loses some of the newest unsynced transactions, and returns whether it lost any.
   public boolean powerCut(Prng random) {
     int lost = random.nextBoolean() ? unsynced.size() : random.nextInt(unsynced.size() + 1);
     persistUpTo(lastTransaction - lost);
@@ -395,7 +387,7 @@ public final class SimulatedDatabase<C, R>
     return lost > 0;
   }
 
-  /** Loses all unsynced transactions. */
+  /// Loses all unsynced transactions.
   public void loseUnsynced() {
     unsynced.clear();
     if (unsyncedRestore != 0) {

@@ -31,25 +31,23 @@ import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks the outcomes of typed reads and watches, for any service. A model, if the test has one,
- * checks a read first.
- *
- * <p>Whenever a replica runs a handler or opens a view, each pending call of that query is also
- * answered directly from the replica's state. A call's reply must equal the direct answer at the
- * index that its outcome names, and that index must satisfy its read mode. A view that changes
- * after it was opened therefore fails the check too.
- */
+/// Checks the outcomes of typed reads and watches, for any service. A model, if the test has one,
+/// checks a read first.
+///
+/// Whenever a replica runs a handler or opens a view, each pending call of that query is also
+/// answered directly from the replica's state. A call's reply must equal the direct answer at the
+/// index that its outcome names, and that index must satisfy its read mode. A view that changes
+/// after it was opened therefore fails the check too.
 public final class TypedQueryChecks {
   private final Simulation simulation;
   private final ReplyOrderChecks<?, ?> order;
   private final ReadModeGenerator readModes;
   private final List<Call<?, ?>> pending = new ArrayList<>();
 
-  /** The indexes of all applied commands. Other entries do not change the state. */
+  /// The indexes of all applied commands. Other entries do not change the state.
   private final TreeSet<Long> commands = new TreeSet<>();
 
-  /** Required by {@link RecordedCall}, which here only describes a call and is never sent. */
+  /// Required by [RecordedCall], which here only describes a call and is never sent.
   private final SerialCodec<String> descriptions;
 
   private boolean ended;
@@ -63,12 +61,12 @@ public final class TypedQueryChecks {
     this.readModes = readModes;
   }
 
-  /** Accepts the direct answer of any replica, because two versions may answer differently. */
+  /// Accepts the direct answer of any replica, because two versions may answer differently.
   void allowDifferentAnswers() {
     answersMayDiffer = true;
   }
 
-  /** Chooses a read mode. Many accept any state, so that lagging replicas have open views too. */
+  /// Chooses a read mode. Many accept any state, so that lagging replicas have open views too.
   public ReadMode nextMode(Prng random) {
     ReadMode.AtLeast newest = order.newest();
     return newest != null && random.nextBoolean()
@@ -76,7 +74,7 @@ public final class TypedQueryChecks {
         : readModes.next(newest);
   }
 
-  /** Starts a read with {@code start}, and checks its outcome. */
+  /// Starts a read with `start`, and checks its outcome.
   public <Q, A> CompletableFuture<Outcome<A>> read(
       ProcessLifetime caller,
       Read<Q, A> read,
@@ -88,7 +86,7 @@ public final class TypedQueryChecks {
     return call.run(start, modelCheck);
   }
 
-  /** Returns the pending reads of a query whose replies the model checks. */
+  /// Returns the pending reads of a query whose replies the model checks.
   public List<Read<?, ?>> predictedReads(QueryType<?, ?> type) {
     return calls().stream()
         .filter(call -> call.predicted != null && call.type.name().equals(type.name()))
@@ -96,7 +94,7 @@ public final class TypedQueryChecks {
         .toList();
   }
 
-  /** Starts a watch with {@code start}, and checks its outcome. */
+  /// Starts a watch with `start`, and checks its outcome.
   public <Q, A> CompletableFuture<Outcome<A>> watch(
       ProcessLifetime caller,
       QueryType<Q, A> type,
@@ -106,12 +104,12 @@ public final class TypedQueryChecks {
     return new Call<>(caller, type, request, ReadMode.linearizable(), maxWait).run(start, _ -> {});
   }
 
-  /** Records that a replica has applied the command at this index. */
+  /// Records that a replica has applied the command at this index.
   public void onCommand(long index) {
     commands.add(index);
   }
 
-  /** Records the direct answers of a replica whose last command has this index. */
+  /// Records the direct answers of a replica whose last command has this index.
   public void onHandlerCalled(QueryType.Handler<?, ?> handler, long lastCommand) {
     for (Call<?, ?> call : calls()) {
       if (call.type.name().equals(handler.type().name())) {
@@ -125,30 +123,30 @@ public final class TypedQueryChecks {
     return List.copyOf(pending);
   }
 
-  /** The number of pending calls, each of which may use a node's capacity for one read. */
+  /// The number of pending calls, each of which may use a node's capacity for one read.
   int pendingCalls() {
     return pending.size();
   }
 
-  /** The number of pending calls of one machine. */
+  /// The number of pending calls of one machine.
   public int pendingCalls(int slot) {
     return (int) calls().stream().filter(call -> call.caller.slot() == slot).count();
   }
 
-  /** Whether a read on one of these machines has no outcome yet. */
+  /// Whether a read on one of these machines has no outcome yet.
   public boolean hasPendingRead(IntPredicate slots) {
     return calls().stream()
         .anyMatch(call -> call.maxWait == null && slots.test(call.caller.slot()));
   }
 
-  /** Whether a watch on one of these machines still waits, although the handlers find it ready. */
+  /// Whether a watch on one of these machines still waits, although the handlers find it ready.
   public boolean hasReadyWatch(IntPredicate slots, List<QueryType.Handler<?, ?>> handlers) {
     return calls().stream()
         .filter(call -> call.maxWait != null && slots.test(call.caller.slot()))
         .anyMatch(call -> handlers.stream().anyMatch(call::isReady));
   }
 
-  /** Cancels the calls on these machines, and stops the workloads. */
+  /// Cancels the calls on these machines, and stops the workloads.
   public void end(IntPredicate slots) {
     ended = true;
     for (Call<?, ?> call : calls()) {
@@ -162,7 +160,7 @@ public final class TypedQueryChecks {
     return ended;
   }
 
-  /** Checks that a closed node has completed every call made to it. */
+  /// Checks that a closed node has completed every call made to it.
   void requireAllCompleted(int slot) {
     for (Call<?, ?> call : calls()) {
       if (call.caller.slot() == slot) {
@@ -172,7 +170,7 @@ public final class TypedQueryChecks {
     }
   }
 
-  /** Answers outside the node, or returns null if the handler refuses the request. */
+  /// Answers outside the node, or returns null if the handler refuses the request.
   @SuppressWarnings("unchecked") // A service uses one pair of types for each query name.
   public static <Q, A> @Nullable A answerDirectly(
       QueryType.Handler<?, ?> handler, QueryType<Q, A> type, Q request) {
@@ -192,16 +190,16 @@ public final class TypedQueryChecks {
     final Q request;
     final RecordedCall<String> record;
 
-    /** Null for a read. */
+    /// Null for a read.
     final @Nullable Duration maxWait;
 
-    /** The encoded direct answers, by the index of the replica's last command. */
+    /// The encoded direct answers, by the index of the replica's last command.
     final TreeMap<Long, Set<Payload>> answers = new TreeMap<>();
 
     final long termBefore = simulation.marks().newestTerm;
     @Nullable CompletableFuture<Outcome<A>> future;
 
-    /** Null unless this is a read with an expected reply. */
+    /// Null unless this is a read with an expected reply.
     @Nullable Read<Q, A> predicted;
 
     Call(

@@ -18,17 +18,16 @@ import java.util.Objects;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Enforces {@code VERSIONS_AGREE}: until the application level is raised, two versions of a service
- * must give the same reply and reach the same state for every command.
- *
- * <p>A canonical form exists only between batches, and the nodes end their batches at different
- * indexes. So one reference replica of each version also applies every committed command, in a
- * batch of its own. That identifies the first command with different results, whichever versions
- * the nodes run at the time. The nodes' states are compared with these after each of their batches.
- */
+/// Enforces `VERSIONS_AGREE`: until the application level is raised, two versions of a service must
+/// give the same reply and reach the same state for every command.
+///
+/// A canonical form exists only between batches, and the nodes end their batches at different
+/// indexes. So one reference replica of each version also applies every committed command, in a
+/// batch of its own. That identifies the first command with different results, whichever versions
+/// the nodes run at the time. The nodes' states are compared with these after each of their
+/// batches.
 public final class UpgradeChecks<C, R> {
-  /** Canonical forms are comparable after the same command, at the same level and form version. */
+  /// Canonical forms are comparable after the same command, at the same level and form version.
   private record Position(long index, int level, int canonicalVersion) {}
 
   private record State(long checksum, String holder) {}
@@ -46,7 +45,7 @@ public final class UpgradeChecks<C, R> {
     this.newReplica = previous.current().replica();
   }
 
-  /** Generates the command of a client that is not upgraded yet. */
+  /// Generates the command of a client that is not upgraded yet.
   C oldCommand(RandomGenerator random, long serial) {
     return oldCommand(previous.old(), random, serial);
   }
@@ -74,7 +73,7 @@ public final class UpgradeChecks<C, R> {
     }
   }
 
-  /** Compares the versions on the current command of a batch, which no node has applied before. */
+  /// Compares the versions on the current command of a batch, which no node has applied before.
   public void onFirstApplied(CommittedBatch<C, R> batch) {
     int level = batch.applicationLevel();
     String after = "'" + decodeCommand() + "' at index " + batch.index();
@@ -94,7 +93,7 @@ public final class UpgradeChecks<C, R> {
     compareState(name(false), newReplica, batch.index(), level, after);
   }
 
-  /** Compares a node's state after a batch whose last command had the given index. */
+  /// Compares a node's state after a batch whose last command had the given index.
   public void onBatchApplied(
       int slot, boolean isOutdated, Replica<C, R> replica, long index, int level) {
     String node = Names.id(slot) + " with " + name(isOutdated);
@@ -155,7 +154,7 @@ public final class UpgradeChecks<C, R> {
     return failure;
   }
 
-  /** The current command of a node's batch, as a batch of its own. */
+  /// The current command of a node's batch, as a batch of its own.
   private final class SingleCommand implements CommittedBatch<C, R> {
     private final CommittedBatch<C, R> source;
     private int nextCalls;

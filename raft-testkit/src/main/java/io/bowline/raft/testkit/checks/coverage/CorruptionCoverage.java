@@ -4,7 +4,7 @@ import io.bowline.raft.testkit.engine.Mark;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import java.util.List;
 
-/** Rare events that runs with scrubbing and rebuilding must produce. */
+/// Rare events that runs with scrubbing and rebuilding must produce.
 public enum CorruptionCoverage implements Mark {
   GROUP_DIRECTORY_REPAIRED,
   HOST_DIRECTORY_REPAIRED,

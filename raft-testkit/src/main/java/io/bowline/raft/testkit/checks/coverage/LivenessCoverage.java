@@ -4,9 +4,8 @@ import io.bowline.raft.testkit.engine.Mark;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import java.util.List;
 
-/**
- * Events during a lasting fault. Few seeds of a campaign have one, so a test requires them instead.
- */
+/// Events during a lasting fault. Few seeds of a campaign have one, so a test requires them
+/// instead.
 public enum LivenessCoverage implements Mark {
   FAULTY_LEADER_REPLACED,
   HANDED_OVER_TO_FASTER_DISKS,

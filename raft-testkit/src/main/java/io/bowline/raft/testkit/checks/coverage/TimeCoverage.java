@@ -4,17 +4,17 @@ import io.bowline.raft.testkit.engine.Mark;
 import io.bowline.raft.testkit.simulation.FaultArea;
 import java.util.List;
 
-/** Events of replicated time, timers and leader tasks that simulations must produce. */
+/// Events of replicated time, timers and leader tasks that simulations must produce.
 public enum TimeCoverage implements Mark {
-  /** A new leader had idle time to add to its last entry's timestamp. */
+  /// A new leader had idle time to add to its last entry's timestamp.
   IDLE_TIME_KEPT(FaultArea.NETWORK, FaultArea.NODE),
-  /** A tick was applied. */
+  /// A tick was applied.
   TICK_APPLIED(),
-  /** A timer fired on a node whose database had lost unsynced transactions. */
+  /// A timer fired on a node whose database had lost unsynced transactions.
   TICK_AFTER_LOST_TRANSACTIONS(FaultArea.NODE),
-  /** A leader task's command was applied. */
+  /// A leader task's command was applied.
   TASK_COMMAND_APPLIED(),
-  /** A leader task proposed with the leadership of an earlier term, while its node led again. */
+  /// A leader task proposed with the leadership of an earlier term, while its node led again.
   TASK_PROPOSED_IN_LATER_TERM(FaultArea.NETWORK, FaultArea.NODE);
 
   @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable

@@ -14,17 +14,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/**
- * Checks the decisions of autopilot (docs/design/autopilot.md).
- *
- * <ul>
- *   <li>{@code VOTERS_ARE_AGREED}: new voters are a list that they and the leader have all read.
- *   <li>{@code REPLACES_ONLY_LOST}: a voter is removed only after its volume was wiped.
- *   <li>{@code EVICTION_LEAVES_QUORUM}: while all pods are ready, the group can lose any of them.
- * </ul>
- */
+/// Checks the decisions of autopilot (docs/design/autopilot.md).
+///
+/// - `VOTERS_ARE_AGREED`: new voters are a list that they and the leader have all read.
+/// - `REPLACES_ONLY_LOST`: a voter is removed only after its volume was wiped.
+/// - `EVICTION_LEAVES_QUORUM`: while all pods are ready, the group can lose any of them.
 public final class AutopilotChecks {
-  /** Agreement takes 10 s, on a clock that may be fast. */
+  /// Agreement takes 10 s, on a clock that may be fast.
   private static final long AGREEMENT_NANOS = 9_000_000_000L;
 
   private record Read(int slot, Set<NodeId> list) {}
@@ -32,7 +28,7 @@ public final class AutopilotChecks {
   private final Simulation simulation;
   private final ProtocolChecks protocol;
 
-  /** Only the first read counts, because the network may deliver a report of any age. */
+  /// Only the first read counts, because the network may deliver a report of any age.
   private final Map<Read, Long> firstReadAt = new HashMap<>();
 
   public AutopilotChecks(
@@ -73,7 +69,7 @@ public final class AutopilotChecks {
     }
   }
 
-  /** Called when all pods are ready. A voter that is scaled away counts, because it can return. */
+  /// Called when all pods are ready. A voter that is scaled away counts, because it can return.
   public void requireQuorumAfterAnyEviction() {
     for (Membership membership : protocol.corruptionBudget().possibleMemberships()) {
       for (Member evicted : membership.members()) {

@@ -6,27 +6,25 @@ import io.bowline.raft.testkit.checks.safety.ProtocolChecks;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 
-/**
- * Checks that a leader steps down after an election timeout without replies from a quorum, because
- * it could not commit new proposals (Raft thesis, section 6.2). The check runs once per heartbeat
- * round and allows for clock drift and scheduling delay. Also checks that a quorum confirms each
- * linearizable read.
- */
+/// Checks that a leader steps down after an election timeout without replies from a quorum, because
+/// it could not commit new proposals (Raft thesis, section 6.2). The check runs once per heartbeat
+/// round and allows for clock drift and scheduling delay. Also checks that a quorum confirms each
+/// linearizable read.
 public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
-  /** Extra time allowed because the leader's tasks may be scheduled late. */
+  /// Extra time allowed because the leader's tasks may be scheduled late.
   private static final long SLACK_NANOS = 100_000_000L;
 
   private final Simulation simulation;
   private final ProtocolChecks protocol;
   private final long[] stepDownNanos;
 
-  /** Time of the last append or heartbeat reply, by receiver and sender. */
+  /// Time of the last append or heartbeat reply, by receiver and sender.
   private final long[][] lastReplyAt;
 
-  /** Time of the last heartbeat reply, by receiver and sender. */
+  /// Time of the last heartbeat reply, by receiver and sender.
   private final long[][] lastHeartbeatReplyAt;
 
-  /** By leader and peer, whether the leader has offered to quiesce since its last heartbeat. */
+  /// By leader and peer, whether the leader has offered to quiesce since its last heartbeat.
   private final boolean[][] quiescent;
 
   private final long[] term;
@@ -65,9 +63,7 @@ public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
     }
   }
 
-  /**
-   * A probe reply keeps a quiescent leader in office, but confirms no read (protocol.md rule 37).
-   */
+  /// A probe reply keeps a quiescent leader in office, but confirms no read (protocol.md rule 37).
   @Override
   public void probeAnswered(int from, int to) {
     if (quiescent[to][from]) {
@@ -75,10 +71,8 @@ public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
     }
   }
 
-  /**
-   * Checks that a quorum acknowledged a heartbeat after the read was requested (Raft thesis,
-   * section 6.4).
-   */
+  /// Checks that a quorum acknowledged a heartbeat after the read was requested (Raft thesis,
+  /// section 6.4).
   public void checkRead(int slot, long askedAt) {
     if (!isConfirmed(slot, askedAt)) {
       throw protocol.fail(
@@ -119,28 +113,24 @@ public final class LeaderStepDownChecks implements SimulatedNetwork.Observer {
     }
   }
 
-  /** Whether the node has received heartbeat replies from a quorum since the given time. */
+  /// Whether the node has received heartbeat replies from a quorum since the given time.
   public boolean isConfirmed(int slot, long since) {
     return hasQuorum(slot, lastHeartbeatReplyAt[slot], since);
   }
 
-  /**
-   * Stops requiring a leader to step down when it loses contact with a quorum, for runs that turn
-   * that feature (check-quorum) off. Reads are still checked.
-   */
+  /// Stops requiring a leader to step down when it loses contact with a quorum, for runs that turn
+  /// that feature (check-quorum) off. Reads are still checked.
   public void disableStepDownCheck() {
     checksQuorum = false;
   }
 
-  /** Returns when the leader last received a reply from the peer. */
+  /// Returns when the leader last received a reply from the peer.
   long lastReplyAt(int leader, int peer) {
     return lastReplyAt[leader][peer];
   }
 
-  /**
-   * Whether the node and the peers that replied since the given time form a quorum, under any
-   * membership that the node may have used.
-   */
+  /// Whether the node and the peers that replied since the given time form a quorum, under any
+  /// membership that the node may have used.
   private boolean hasQuorum(int slot, long[] replyTimes, long since) {
     return protocol.isQuorumWith(slot, since, voter -> replyTimes[voter] >= since);
   }

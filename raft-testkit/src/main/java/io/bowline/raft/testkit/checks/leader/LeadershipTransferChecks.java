@@ -20,49 +20,41 @@ import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 
-/**
- * Checks that a leader transfers leadership only for a valid reason and only to a node that has its
- * entire log (Raft thesis, section 3.10). With leader leases, a quorum must first be released from
- * its promise not to vote for another node.
- *
- * <p>Valid reasons are a request, shutdown, a stalled leader, a long apply backlog, a slow or full
- * disk, a failed snapshot or database, and a target with a higher configured priority. Transfers
- * because of priority must be ten election timeouts apart, and their target must not have restarted
- * in that time.
- */
+/// Checks that a leader transfers leadership only for a valid reason and only to a node that has
+/// its entire log (Raft thesis, section 3.10). With leader leases, a quorum must first be released
+/// from its promise not to vote for another node.
+///
+/// Valid reasons are a request, shutdown, a stalled leader, a long apply backlog, a slow or full
+/// disk, a failed snapshot or database, and a target with a higher configured priority. Transfers
+/// because of priority must be ten election timeouts apart, and their target must not have
+/// restarted in that time.
 public final class LeadershipTransferChecks implements SimulatedNetwork.Observer {
-  /**
-   * Minimum time between transfers to a higher-priority voter, in election timeouts. The rule is
-   * ten; one is subtracted to allow for a fast clock and scheduling delay.
-   */
+  /// Minimum time between transfers to a higher-priority voter, in election timeouts. The rule is
+  /// ten; one is subtracted to allow for a fast clock and scheduling delay.
   private static final int YIELD_TIMEOUTS = 9;
 
-  /**
-   * Minimum duration of an apply backlog that justifies a transfer: five timeouts, less one of
-   * slack.
-   */
+  /// Minimum duration of an apply backlog that justifies a transfer: five timeouts, less one of
+  /// slack.
   private static final int BACKLOG_TIMEOUTS = 4;
 
   private static final long SLACK_NANOS = 100_000_000L;
   private static final long NEVER = Long.MIN_VALUE / 2;
 
-  /** The facts recorded about a node during the latest term in which it was leader. */
+  /// The facts recorded about a node during the latest term in which it was leader.
   private static final class LeaderState {
     final long term;
     final long[] matched;
     final boolean[] released;
     final boolean[] timeoutNowSent;
 
-    /**
-     * When this leader was elected, or when it last tried to transfer leadership to a voter with
-     * higher priority.
-     */
+    /// When this leader was elected, or when it last tried to transfer leadership to a voter with
+    /// higher priority.
     long steadySince;
 
-    /** When each commit index that this leader has not applied was first seen. */
+    /// When each commit index that this leader has not applied was first seen.
     final TreeMap<Long, Long> unapplied = new TreeMap<>();
 
-    /** Since when the state machine has lagged without a break, even if it made progress. */
+    /// Since when the state machine has lagged without a break, even if it made progress.
     long laggingSince = Long.MAX_VALUE;
 
     long yieldedAt = NEVER;
@@ -87,12 +79,10 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
   private final int[][] timeoutNowCount;
   private final long[] declinedAt;
 
-  /**
-   * Creates the checker.
-   *
-   * @param hasReason whether the node in a slot was asked to transfer leadership, is closing, or is
-   *     stalled by something other than its disk
-   */
+  /// Creates the checker.
+  ///
+  /// @param hasReason whether the node in a slot was asked to transfer leadership, is closing, or
+  ///   is stalled by something other than its disk
   public LeadershipTransferChecks(
       Simulation simulation,
       ProtocolChecks protocol,
@@ -109,15 +99,13 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
     Arrays.setAll(leads, _ -> new LeaderState(0, settings.length, 0));
   }
 
-  /**
-   * Counts the TimeoutNow messages from the leader to the successor in all terms, except those sent
-   * while the leader was being removed or demoted.
-   */
+  /// Counts the TimeoutNow messages from the leader to the successor in all terms, except those
+  /// sent while the leader was being removed or demoted.
   public int timeoutNowCount(int leader, int successor) {
     return timeoutNowCount[leader][successor];
   }
 
-  /** Returns whether a recent heartbeat reply of the node declined leadership. */
+  /// Returns whether a recent heartbeat reply of the node declined leadership.
   public boolean declinesLeadership(int slot) {
     return declinedAt[slot] > simulation.now() - 2 * timeout(slot);
   }
@@ -175,10 +163,8 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
     return settings[slot].electionTimeoutNanos();
   }
 
-  /**
-   * Returns the earliest start time of a transfer that could still be running, allowing for a slow
-   * clock.
-   */
+  /// Returns the earliest start time of a transfer that could still be running, allowing for a slow
+  /// clock.
   private long transferCutoff(int slot) {
     return simulation.now() - timeout(slot) * 11 / 10 - SLACK_NANOS;
   }
@@ -207,18 +193,16 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
     }
   }
 
-  /** Whether the leader has not stored an entry that was committed an election timeout ago. */
+  /// Whether the leader has not stored an entry that was committed an election timeout ago.
   private boolean lacksOldCommit(int slot, LeaderState lead) {
     Map.Entry<Long, Long> oldest =
         lead.unapplied.higherEntry(protocol.node(slot).durable().log().last());
     return oldest != null && oldest.getValue() <= simulation.now() - timeout(slot);
   }
 
-  /**
-   * Whether a membership change removes the leader from the voters. Such a leader may transfer
-   * leadership without waiting (Raft paper, section 6). The change counts even if the leader has
-   * not yet written it to its own disk.
-   */
+  /// Whether a membership change removes the leader from the voters. Such a leader may transfer
+  /// leadership without waiting (Raft paper, section 6). The change counts even if the leader has
+  /// not yet written it to its own disk.
   private boolean isLosingVote(int slot) {
     List<Membership> all = new ArrayList<>(protocol.members().since(simulation.now()));
     Optional.ofNullable(protocol.node(slot).effectiveMembership()).ifPresent(all::add);
@@ -274,7 +258,7 @@ public final class LeadershipTransferChecks implements SimulatedNetwork.Observer
     simulation.marks().hitIf(isTimeoutNow, LeadershipTransferCoverage.YIELDED_BY_PRIORITY);
   }
 
-  /** Whether any voter that matches the predicate has a higher priority than the leader. */
+  /// Whether any voter that matches the predicate has a higher priority than the leader.
   public static boolean hasHigherPriorityVoter(
       Membership members, int leader, Predicate<Member> eligible) {
     Member self = members.member(Names.id(leader));

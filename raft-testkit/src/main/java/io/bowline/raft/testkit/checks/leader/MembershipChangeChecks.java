@@ -25,12 +25,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/**
- * Checks that each membership entry is a legal successor of the previous one, and that an operator
- * has a pending request for it. A request names the log index of the membership that it is based
- * on, and must not take effect after a different change has replaced that membership. Also checks
- * that the outcomes and removals that nodes report agree with the log.
- */
+/// Checks that each membership entry is a legal successor of the previous one, and that an operator
+/// has a pending request for it. A request names the log index of the membership that it is based
+/// on, and must not take effect after a different change has replaced that membership. Also checks
+/// that the outcomes and removals that nodes report agree with the log.
 public final class MembershipChangeChecks {
   private final Simulation simulation;
   private final ProtocolChecks protocol;
@@ -38,16 +36,16 @@ public final class MembershipChangeChecks {
   private final VoterReadinessChecks readiness;
   private final List<RequestedMembershipChange> requests = new ArrayList<>();
 
-  /** For each membership entry, the requests that may have caused it. */
+  /// For each membership entry, the requests that may have caused it.
   private final Map<EntryId, List<RequestedMembershipChange>> requestsByEntry = new HashMap<>();
 
-  /** When a host gave up each replica, and began to ask for its replacement. */
+  /// When a host gave up each replica, and began to ask for its replacement.
   private final Map<Peer, Long> rebuiltAt = new HashMap<>();
 
   private boolean allRequestsKnown;
   private boolean isAutopilot;
 
-  /** Creates the checker and subscribes it to new membership entries. */
+  /// Creates the checker and subscribes it to new membership entries.
   public MembershipChangeChecks(
       Simulation simulation,
       ProtocolChecks protocol,
@@ -60,32 +58,30 @@ public final class MembershipChangeChecks {
     members.watch(this::appended);
   }
 
-  /**
-   * Declares that all requests are reported to this checker, so an unrequested change is a
-   * violation.
-   */
+  /// Declares that all requests are reported to this checker, so an unrequested change is a
+  /// violation.
   public void forbidUnrequestedChanges() {
     allRequestsKnown = true;
   }
 
-  /** Declares that autopilot makes all changes, which {@link AutopilotChecks} then explains. */
+  /// Declares that autopilot makes all changes, which [AutopilotChecks] then explains.
   void expectAutopilot() {
     isAutopilot = true;
   }
 
-  /** Records an operator's request for a membership change. */
+  /// Records an operator's request for a membership change.
   public void onRequested(RequestedMembershipChange request) {
     requests.add(request);
     protocol.bootstrap().onAdditionRequested(request.newcomers());
   }
 
-  /** Records that a host has set a replica's files aside, so any leader may replace the replica. */
+  /// Records that a host has set a replica's files aside, so any leader may replace the replica.
   public void onRebuild(Peer lost) {
     rebuiltAt.putIfAbsent(lost, simulation.now());
     protocol.bootstrap().onAdditionRequested(List.of(lost.id()));
   }
 
-  /** Returns the requests that rebuilding hosts may have sent to the leader. */
+  /// Returns the requests that rebuilding hosts may have sent to the leader.
   private List<RequestedMembershipChange> replacements(Membership base, int leader) {
     List<RequestedMembershipChange> all = new ArrayList<>();
     for (Member member : base.members()) {
@@ -102,10 +98,8 @@ public final class MembershipChangeChecks {
     return all;
   }
 
-  /**
-   * Samples the commit index, to check later that promoted learners had caught up. Called
-   * periodically.
-   */
+  /// Samples the commit index, to check later that promoted learners had caught up. Called
+  /// periodically.
   public void sampleCommitIndex() {
     readiness.sampleCommitIndex();
   }
@@ -186,10 +180,8 @@ public final class MembershipChangeChecks {
     }
   }
 
-  /**
-   * Whether the request is still up to date: every membership entry after the one that the operator
-   * read results from a request for the same changes.
-   */
+  /// Whether the request is still up to date: every membership entry after the one that the
+  /// operator read results from a request for the same changes.
   private boolean isCurrent(RequestedMembershipChange request, List<MembershipAt> chain) {
     return request.readIndex() < 0
         || chain.stream()
@@ -207,7 +199,7 @@ public final class MembershipChangeChecks {
     simulation.marks().hitIf(noneIsLeft, MembershipCoverage.NO_FOUNDER_LEFT);
   }
 
-  /** Checks the outcome that a node returned for the request. */
+  /// Checks the outcome that a node returned for the request.
   public void checkOutcome(RequestedMembershipChange request, MembershipOutcome outcome) {
     switch (outcome) {
       case Done done -> requireDone(request, done);
@@ -219,7 +211,7 @@ public final class MembershipChangeChecks {
     }
   }
 
-  /** Checks that the membership reported as done is committed at the reported index. */
+  /// Checks that the membership reported as done is committed at the reported index.
   public void requireCommitted(Done done) {
     if (members.history().stream()
         .noneMatch(
@@ -270,7 +262,7 @@ public final class MembershipChangeChecks {
                 other -> request.hasSameChanges(other) && other.readIndex() == request.readIndex());
   }
 
-  /** Checks a node's report that the entry at the index removed it. */
+  /// Checks a node's report that the entry at the index removed it.
   public void checkRemoval(int slot, long index) {
     long truth = protocol.bootstrap().removedAt(slot);
     if (truth == 0 || truth != index) {

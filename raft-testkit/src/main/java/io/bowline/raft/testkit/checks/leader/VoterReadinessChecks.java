@@ -14,17 +14,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/**
- * Checks that a change of voters keeps the group available, unless the operator forced it (Raft
- * thesis, section 4.2.1). Promoted learners must have caught up, and a majority of the new voters
- * must have replied to the leader recently. The simulator cannot see when the leader tested these
- * conditions, so "recently" is measured from the time of the operator's request.
- */
+/// Checks that a change of voters keeps the group available, unless the operator forced it (Raft
+/// thesis, section 4.2.1). Promoted learners must have caught up, and a majority of the new voters
+/// must have replied to the leader recently. The simulator cannot see when the leader tested these
+/// conditions, so "recently" is measured from the time of the operator's request.
 final class VoterReadinessChecks {
-  /**
-   * Extra time by which a reply may be older and still count as recent, because the leader may
-   * process it late.
-   */
+  /// Extra time by which a reply may be older and still count as recent, because the leader may
+  /// process it late.
   private static final long SLACK_NANOS = 300_000_000L;
 
   private final Simulation simulation;
@@ -32,10 +28,10 @@ final class VoterReadinessChecks {
   private final LeaderStepDownChecks contact;
   private final ConfiguredNodeLimits[] settings;
 
-  /** Samples of the group's commit index, keyed by simulated time. */
+  /// Samples of the group's commit index, keyed by simulated time.
   private final TreeMap<Long, Long> committed = new TreeMap<>();
 
-  /** For each node, the last sample at which no entry could be queued behind a write. */
+  /// For each node, the last sample at which no entry could be queued behind a write.
   private final long[] diskIdleAt;
 
   VoterReadinessChecks(
@@ -58,14 +54,12 @@ final class VoterReadinessChecks {
     }
   }
 
-  /** Returns a time before the leader appended the entry that it is now first to send or write. */
+  /// Returns a time before the leader appended the entry that it is now first to send or write.
   long earliestAppend(int leader) {
     return diskIdleAt[leader] - SLACK_NANOS;
   }
 
-  /**
-   * Checks a joint configuration that the leader appended for a request made at {@code askedAt}.
-   */
+  /// Checks a joint configuration that the leader appended for a request made at `askedAt`.
   void requireReady(int leader, long askedAt, MembershipAt entry) {
     long timeout = settings[leader].electionTimeoutNanos();
     long cutoff = askedAt - timeout - timeout / 10 - SLACK_NANOS;

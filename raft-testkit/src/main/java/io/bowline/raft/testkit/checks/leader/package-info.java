@@ -1,8 +1,6 @@
-/**
- * Checks a leader's decisions: stepping down, transferring leadership and changing the membership.
- *
- * <p>Internal to the testkit; may change in any release.
- */
+/// Checks a leader's decisions: stepping down, transferring leadership and changing the membership.
+///
+/// Internal to the testkit; may change in any release.
 @NullMarked
 package io.bowline.raft.testkit.checks.leader;
 

@@ -5,13 +5,11 @@ import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 
-/**
- * Checks that a follower acknowledges no index beyond the messages that it has received on the same
- * replication stream. Later entries in its log may come from a deposed leader (Raft paper, section
- * 5.3), although a run rarely shows that harm.
- */
+/// Checks that a follower acknowledges no index beyond the messages that it has received on the
+/// same replication stream. Later entries in its log may come from a deposed leader (Raft paper,
+/// section 5.3), although a run rarely shows that harm.
 public final class AcknowledgementChecks implements SimulatedNetwork.Observer {
-  /** The newest replication stream from one leader to one follower. */
+  /// The newest replication stream from one leader to one follower.
   private static final class Stream {
     final long term;
     final int id;
@@ -25,7 +23,7 @@ public final class AcknowledgementChecks implements SimulatedNetwork.Observer {
 
   private final Simulation simulation;
 
-  /** Indexed by leader, then follower. Null until a message arrives. */
+  /// Indexed by leader, then follower. Null until a message arrives.
   private final Stream[][] streams;
 
   public AcknowledgementChecks(Simulation simulation, int nodes) {

@@ -14,22 +14,18 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks Log Matching: all entries sent or written with the same index and term have the same
- * content and previous term. By induction, two logs that share an entry share all earlier entries
- * (Raft paper, section 5.3).
- */
+/// Checks Log Matching: all entries sent or written with the same index and term have the same
+/// content and previous term. By induction, two logs that share an entry share all earlier entries
+/// (Raft paper, section 5.3).
 public final class LogMatchingChecks {
   private final Simulation simulation;
   private final Map<Long, Long> entries = new HashMap<>();
 
-  /**
-   * Encoded size of the entry at each index, in bytes. If entries of several terms had the same
-   * index, this is the largest.
-   */
+  /// Encoded size of the entry at each index, in bytes. If entries of several terms had the same
+  /// index, this is the largest.
   private int[] frameBytes = new int[0];
 
-  /** The index at position 0 of {@link #frameBytes}. */
+  /// The index at position 0 of [#frameBytes].
   private long baseIndex;
 
   private @Nullable SessionModel sessions;
@@ -39,12 +35,12 @@ public final class LogMatchingChecks {
     this.simulation = simulation;
   }
 
-  /** Registers the session model to receive each new entry. */
+  /// Registers the session model to receive each new entry.
   public void register(SessionModel model) {
     sessions = model;
   }
 
-  /** Declares that the entries up to {@code index} precede the run, and opened no session. */
+  /// Declares that the entries up to `index` precede the run, and opened no session.
   public void startAfter(long index) {
     baseIndex = index;
     if (sessions != null) {
@@ -52,15 +48,12 @@ public final class LogMatchingChecks {
     }
   }
 
-  /** Registers the membership history to receive each new membership entry. */
+  /// Registers the membership history to receive each new membership entry.
   public void register(ReferenceMembershipHistory named) {
     members = named;
   }
 
-  /**
-   * Returns the total encoded size of the entries after {@code afterIndex}, up to and including
-   * {@code last}.
-   */
+  /// Returns the total encoded size of the entries after `afterIndex`, up to and including `last`.
   long bytesBetween(long afterIndex, long last) {
     long bytes = 0;
     for (long at = Math.max(0, afterIndex + 1 - baseIndex);

@@ -9,15 +9,13 @@ import io.bowline.raft.testkit.network.SimulatedNetwork;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks that nodes do not flood the network: every reply must answer a request, and a leader must
- * wait for its timer or for a reply before it sends more heartbeats.
- */
+/// Checks that nodes do not flood the network: every reply must answer a request, and a leader must
+/// wait for its timer or for a reply before it sends more heartbeats.
 public final class MessageRateChecks implements SimulatedNetwork.Observer {
-  /** No simulated clock runs faster than this multiple of virtual time. */
+  /// No simulated clock runs faster than this multiple of virtual time.
   static final double MAX_CLOCK_RATE = 1.06;
 
-  /** The heartbeat rounds for reads that may be unconfirmed at once (protocol.md rule 12). */
+  /// The heartbeat rounds for reads that may be unconfirmed at once (protocol.md rule 12).
   static final int MAX_EARLY_HEARTBEATS = 16;
 
   private static final long NEVER = Long.MIN_VALUE / 2;
@@ -30,12 +28,12 @@ public final class MessageRateChecks implements SimulatedNetwork.Observer {
   private final long[][] lastHeartbeatAt;
   private final Message.@Nullable ReadIndexReply[][] lastReadIndex;
 
-  /** Heartbeats sent before they were due, since the leader last received a heartbeat reply. */
+  /// Heartbeats sent before they were due, since the leader last received a heartbeat reply.
   private final int[][] earlyHeartbeats;
 
   private final long[] heartbeatTerm;
 
-  /** Whether heartbeats are due at multiples of the interval, as in groups that may quiesce. */
+  /// Whether heartbeats are due at multiples of the interval, as in groups that may quiesce.
   private boolean aligned;
 
   public MessageRateChecks(Simulation simulation, ConfiguredNodeLimits[] settings) {
@@ -49,7 +47,7 @@ public final class MessageRateChecks implements SimulatedNetwork.Observer {
     this.heartbeatTerm = new long[nodes];
   }
 
-  /** Expects heartbeats at multiples of the interval, so a late one shortens the next gap. */
+  /// Expects heartbeats at multiples of the interval, so a late one shortens the next gap.
   public MessageRateChecks withAlignedHeartbeats(boolean enabled) {
     aligned = enabled;
     return this;
@@ -99,10 +97,8 @@ public final class MessageRateChecks implements SimulatedNetwork.Observer {
     }
   }
 
-  /**
-   * Checks that the leader does not send heartbeats too often. It may send a few ahead of schedule
-   * to confirm reads, but must receive a reply before it sends more.
-   */
+  /// Checks that the leader does not send heartbeats too often. It may send a few ahead of schedule
+  /// to confirm reads, but must receive a reply before it sends more.
   private void checkHeartbeat(int from, int to, long term) {
     if (term != heartbeatTerm[from]) {
       heartbeatTerm[from] = term;

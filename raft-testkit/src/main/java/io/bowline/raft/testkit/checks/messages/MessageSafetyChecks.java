@@ -6,11 +6,9 @@ import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import java.util.TreeMap;
 
-/**
- * Checks safety properties from network messages alone, across restarts. Each term has at most one
- * leader (Raft paper, section 5.2), each node votes at most once per term, a node's term never
- * decreases, and an index and term identify one entry (section 5.3).
- */
+/// Checks safety properties from network messages alone, across restarts. Each term has at most one
+/// leader (Raft paper, section 5.2), each node votes at most once per term, a node's term never
+/// decreases, and an index and term identify one entry (section 5.3).
 public final class MessageSafetyChecks implements SimulatedNetwork.Observer {
   private static final int NOBODY = 0;
 
@@ -28,17 +26,17 @@ public final class MessageSafetyChecks implements SimulatedNetwork.Observer {
     this.terms = new long[nodes];
   }
 
-  /** Returns the number of terms with a known leader. */
+  /// Returns the number of terms with a known leader.
   public int termsWithLeader() {
     return leaders.size();
   }
 
-  /** Returns the slot of the term's leader, or -1 if none is known. */
+  /// Returns the slot of the term's leader, or -1 if none is known.
   public int leaderOf(long term) {
     return leaders.getOrDefault(term, -1);
   }
 
-  /** Returns the slot of the most recent leader, or -1 if there has been none. */
+  /// Returns the slot of the most recent leader, or -1 if there has been none.
   public int newestLeader() {
     return leaders.isEmpty() ? -1 : leaders.lastEntry().getValue();
   }
@@ -71,7 +69,7 @@ public final class MessageSafetyChecks implements SimulatedNetwork.Observer {
     }
   }
 
-  /** Records the node as the term's leader. Fails if the term has a different leader. */
+  /// Records the node as the term's leader. Fails if the term has a different leader.
   public void recordLeader(int slot, long term) {
     Integer other = leaders.putIfAbsent(term, slot);
     if (other != null && other != slot) {
@@ -108,20 +106,18 @@ public final class MessageSafetyChecks implements SimulatedNetwork.Observer {
     }
   }
 
-  /** Returns the Log Matching checker, which covers both sent and written entries. */
+  /// Returns the Log Matching checker, which covers both sent and written entries.
   public LogMatchingChecks entries() {
     return entries;
   }
 
-  /** Sums the entry sizes from the first index (exclusive) to the second (inclusive). */
+  /// Sums the entry sizes from the first index (exclusive) to the second (inclusive).
   public long bytesBetween(long afterIndex, long last) {
     return entries.bytesBetween(afterIndex, last);
   }
 
-  /**
-   * Forgets the node's term and votes after its disk was replaced, because the node then counts as
-   * a different replica.
-   */
+  /// Forgets the node's term and votes after its disk was replaced, because the node then counts as
+  /// a different replica.
   public void forget(int slot) {
     terms[slot] = 0;
     votes.values().forEach(ofTerm -> ofTerm[slot] = NOBODY);

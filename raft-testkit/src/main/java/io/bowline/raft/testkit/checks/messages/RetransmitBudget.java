@@ -9,26 +9,22 @@ import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import java.util.Arrays;
 
-/**
- * Checks that a leader does not retransmit to a follower too often, judging by its messages alone.
- *
- * <p>The traffic from a leader to each follower has a token bucket. Sending new entries is free.
- * Going back to entries that were already sent costs a token, and so does repeating an unanswered
- * empty AppendEntries. The bucket is filled whenever the leader has evidence that a message was
- * lost; otherwise it gains one token per maximum backoff interval. {@link SendWindowChecks} limits
- * how many bytes each retransmission may send.
- *
- * <p>Each follower has its own bucket, because healthy traffic to the others would hide the waste
- * in a total.
- */
+/// Checks that a leader does not retransmit to a follower too often, judging by its messages alone.
+///
+/// The traffic from a leader to each follower has a token bucket. Sending new entries is free.
+/// Going back to entries that were already sent costs a token, and so does repeating an unanswered
+/// empty AppendEntries. The bucket is filled whenever the leader has evidence that a message was
+/// lost; otherwise it gains one token per maximum backoff interval. [SendWindowChecks] limits how
+/// many bytes each retransmission may send.
+///
+/// Each follower has its own bucket, because healthy traffic to the others would hide the waste in
+/// a total.
 public final class RetransmitBudget implements SimulatedNetwork.Observer {
-  /**
-   * Capacity of each token bucket. It covers the retries before the leader's backoff reaches its
-   * maximum, and retries sent while a reply was already in transit.
-   */
+  /// Capacity of each token bucket. It covers the retries before the leader's backoff reaches its
+  /// maximum, and retries sent while a reply was already in transit.
   static final int BURST = 6;
 
-  /** The maximum backoff, in heartbeat intervals. */
+  /// The maximum backoff, in heartbeat intervals.
   static final int HEARTBEATS_PER_TOKEN = 24;
 
   private static final class Bucket {
@@ -49,10 +45,8 @@ public final class RetransmitBudget implements SimulatedNetwork.Observer {
   private final Simulation simulation;
   private final ConfiguredNodeLimits[] settings;
 
-  /**
-   * The remaining allowance of retransmissions, indexed by leader and follower. It is replaced when
-   * the leader restarts replication to that follower.
-   */
+  /// The remaining allowance of retransmissions, indexed by leader and follower. It is replaced
+  /// when the leader restarts replication to that follower.
   private final Bucket[][] buckets;
 
   public RetransmitBudget(Simulation simulation, ConfiguredNodeLimits[] settings) {

@@ -11,27 +11,23 @@ import io.bowline.raft.testkit.network.SimulatedNetwork;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks that the unacknowledged entries from a leader to each peer stay within the configured byte
- * and message limits (I16).
- */
+/// Checks that the unacknowledged entries from a leader to each peer stay within the configured
+/// byte and message limits (I16).
 public final class SendWindowChecks implements SimulatedNetwork.Observer {
-  /**
-   * The AppendEntries messages that a leader has sent to one follower and that are not yet
-   * acknowledged.
-   */
+  /// The AppendEntries messages that a leader has sent to one follower and that are not yet
+  /// acknowledged.
   private static final class Window {
-    /** Last index and bytes of each message. */
+    /// Last index and bytes of each message.
     private final ArrayDeque<long[]> sent = new ArrayDeque<>();
 
     private long term;
     private int replication;
     private long bytes;
 
-    /** The highest match index delivered to the leader, which may not have processed it yet. */
+    /// The highest match index delivered to the leader, which may not have processed it yet.
     private long matched;
 
-    /** The follower's last index in its latest rejection, or -1 once that has excused a message. */
+    /// The follower's last index in its latest rejection, or -1 once that has excused a message.
     private long rejectedWithLast = -1;
 
     void clear() {

@@ -6,11 +6,9 @@ import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.SimulatedNetwork;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks that entries are not modified after being passed to the transport, which may write them
- * later. Each batch is hashed when sent and again 64 batches later. Enabled in one run out of
- * sixteen.
- */
+/// Checks that entries are not modified after being passed to the transport, which may write them
+/// later. Each batch is hashed when sent and again 64 batches later. Enabled in one run out of
+/// sixteen.
 public final class SentBufferChecks implements SimulatedNetwork.Observer {
   static final int RETAINED_BATCHES = 64;
 
@@ -23,7 +21,7 @@ public final class SentBufferChecks implements SimulatedNetwork.Observer {
     this.simulation = simulation;
   }
 
-  /** Whether this check is enabled for the run. */
+  /// Whether this check is enabled for the run.
   public static boolean isEnabledIn(Simulation simulation) {
     return simulation.random("sent buffers").nextInt(16) == 0;
   }

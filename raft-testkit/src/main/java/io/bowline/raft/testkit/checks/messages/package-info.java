@@ -1,9 +1,6 @@
-/**
- * Checks that judge the nodes by their network messages alone. Start with {@code
- * MessageSafetyChecks}.
- *
- * <p>Internal to the testkit; may change in any release.
- */
+/// Checks that judge the nodes by their network messages alone. Start with `MessageSafetyChecks`.
+///
+/// Internal to the testkit; may change in any release.
 @NullMarked
 package io.bowline.raft.testkit.checks.messages;
 

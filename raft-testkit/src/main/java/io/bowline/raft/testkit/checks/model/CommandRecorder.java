@@ -13,18 +13,16 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Keeps and counts the committed commands of one run, and keeps the place at which the service
- * failed a check. It calls none of the user's code.
- *
- * <p>It is a {@link RunObserver} only so that a test can pass it to a run without an exported
- * method. It receives none of an observer's events.
- */
+/// Keeps and counts the committed commands of one run, and keeps the place at which the service
+/// failed a check. It calls none of the user's code.
+///
+/// It is a [RunObserver] only so that a test can pass it to a run without an exported method. It
+/// receives none of an observer's events.
 public final class CommandRecorder implements RunObserver {
   private static final int MAX_COMMANDS = 20_000;
   private static final int MAX_BYTES = 16 << 20;
 
-  /** How many commands of one type were answered with a value, and with a rejection. */
+  /// How many commands of one type were answered with a value, and with a rejection.
   public record Counts(long accepted, long rejected) {
     public Counts plus(Counts other) {
       return new Counts(accepted + other.accepted, rejected + other.rejected);
@@ -36,10 +34,8 @@ public final class CommandRecorder implements RunObserver {
   private long bytes;
   private @Nullable CommandList failed;
 
-  /**
-   * Records the batch's current command. Call it only for the first node that applies it, with
-   * bytes that never change.
-   */
+  /// Records the batch's current command. Call it only for the first node that applies it, with
+  /// bytes that never change.
   public void onCommand(CommittedBatch<?, ?> batch, ByteBuffer command, Object reply) {
     if (reply instanceof Reply typed) {
       Counts one = typed.rejection().isEmpty() ? new Counts(1, 0) : new Counts(0, 1);
@@ -54,24 +50,24 @@ public final class CommandRecorder implements RunObserver {
     }
   }
 
-  /** Records that a check has failed for the command at the index, or for a read after it. */
+  /// Records that a check has failed for the command at the index, or for a read after it.
   public void onFailure(long index, @Nullable Read<?, ?> read) {
     if (failed == null && !isFull()) {
       failed = new CommandList(entries.stream().filter(e -> e.index() <= index).toList(), read);
     }
   }
 
-  /** Records a state machine's typed commands, so that the counts include those never sent. */
+  /// Records a state machine's typed commands, so that the counts include those never sent.
   public void onCommandTypes(List<CommandType<?, ?>> types) {
     types.forEach(type -> counts.putIfAbsent(type.name(), new Counts(0, 0)));
   }
 
-  /** Returns the counts of the applied commands, by the name of their type. */
+  /// Returns the counts of the applied commands, by the name of their type.
   public Map<String, Counts> counts() {
     return counts;
   }
 
-  /** Returns the commands up to the first failure, or null if it had none or too many. */
+  /// Returns the commands up to the first failure, or null if it had none or too many.
   public @Nullable CommandList untilFailure() {
     return failed;
   }

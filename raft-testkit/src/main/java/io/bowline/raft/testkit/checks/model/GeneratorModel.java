@@ -13,18 +13,16 @@ import java.util.Queue;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The model's state as the generators of one version of a service see it: after the last command
- * that any node has applied.
- *
- * <p>It checks nothing. During an upgrade, a model meets the commands and replies of another
- * version, so it ignores a reply that it rejects, and skips a command that it cannot handle.
- *
- * <p>It applies the commands only when a generator asks, so other tests run none of their code for
- * it. It serves one run, and is not thread-safe.
- */
+/// The model's state as the generators of one version of a service see it: after the last command
+/// that any node has applied.
+///
+/// It checks nothing. During an upgrade, a model meets the commands and replies of another version,
+/// so it ignores a reply that it rejects, and skips a command that it cannot handle.
+///
+/// It applies the commands only when a generator asks, so other tests run none of their code for
+/// it. It serves one run, and is not thread-safe.
 public final class GeneratorModel<C, R> {
-  /** Reaches a generator however the user has wrapped it. Bound only during {@link #generate}. */
+  /// Reaches a generator however the user has wrapped it. Bound only during [#generate].
   private static final ScopedValue<GeneratorModel<?, ?>> CURRENT = ScopedValue.newInstance();
 
   private record Applied(
@@ -37,10 +35,10 @@ public final class GeneratorModel<C, R> {
   private final Served<C, R> service;
   private final ModelClock clock;
 
-  /** Null unless the service has a model whose state is a single value. */
+  /// Null unless the service has a model whose state is a single value.
   private final @Nullable Model<Object, Request<C>, R> model;
 
-  /** The commands that {@link #state} lacks. At most those of one run. */
+  /// The commands that [#state] lacks. At most those of one run.
   private final Queue<Applied> pending = new ArrayDeque<>();
 
   private @Nullable Object state;
@@ -53,11 +51,9 @@ public final class GeneratorModel<C, R> {
     this.model = QueryModel.hasSingleState(given) ? (Model<Object, Request<C>, R>) given : null;
   }
 
-  /**
-   * Records the next command, with bytes that never change.
-   *
-   * @param reply returns the encoded reply, or null if that is unknown
-   */
+  /// Records the next command, with bytes that never change.
+  ///
+  /// @param reply returns the encoded reply, or null if that is unknown
   public void onCommand(
       ByteBuffer command,
       long term,
@@ -69,12 +65,12 @@ public final class GeneratorModel<C, R> {
     }
   }
 
-  /** Runs a generator, which may call {@link #currentState}. */
+  /// Runs a generator, which may call [#currentState].
   public <T extends @Nullable Object> T generate(Supplier<T> generator) {
     return ScopedValue.where(CURRENT, this).call(generator::get);
   }
 
-  /** Returns the state for the generator that runs on this thread. */
+  /// Returns the state for the generator that runs on this thread.
   public static Object currentState() {
     if (!CURRENT.isBound()) {
       throw new IllegalStateException(

@@ -5,17 +5,15 @@ import io.bowline.raft.protocol.TermRun;
 import java.util.Arrays;
 import java.util.List;
 
-/**
- * A log reduced to the run-length encoded terms of its entries. This suffices to compare logs,
- * because an index and term identify an entry and all entries before it (Raft paper, section 5.3).
- */
+/// A log reduced to the run-length encoded terms of its entries. This suffices to compare logs,
+/// because an index and term identify an entry and all entries before it (Raft paper, section 5.3).
 public final class LogTermModel {
   private long[] firsts = new long[8];
   private long[] terms = new long[8];
   private int count;
   private long last;
 
-  /** Fills an empty log up to the given entry, with that entry's term. */
+  /// Fills an empty log up to the given entry, with that entry's term.
   public void fillTo(EntryId entry) {
     append(1, entry.index(), entry.term());
   }
@@ -33,7 +31,7 @@ public final class LogTermModel {
     return last;
   }
 
-  /** Returns the number of runs of entries with equal terms. */
+  /// Returns the number of runs of entries with equal terms.
   public int count() {
     return count;
   }
@@ -42,7 +40,7 @@ public final class LogTermModel {
     return count == 0 ? 0 : terms[count - 1];
   }
 
-  /** Returns the term at the index, or 0 if there is no such entry. */
+  /// Returns the term at the index, or 0 if there is no such entry.
   public long termAt(long index) {
     if (index < 1 || index > last) {
       return 0;
@@ -59,7 +57,7 @@ public final class LogTermModel {
     return term != 0 && termAt(index) == term;
   }
 
-  /** Appends an inclusive range of entries, replacing all entries from {@code first} on. */
+  /// Appends an inclusive range of entries, replacing all entries from `first` on.
   void append(long first, long to, long term) {
     if (first > last + 1) {
       throw new IllegalArgumentException(
@@ -84,7 +82,7 @@ public final class LogTermModel {
     }
   }
 
-  /** Appends the other log's entries from the end of this log up to index {@code to}. */
+  /// Appends the other log's entries from the end of this log up to index `to`.
   public void extendFrom(LogTermModel other, long to) {
     for (int at = 0; at < other.count; at++) {
       long end = at + 1 < other.count ? other.firsts[at + 1] - 1 : other.last;

@@ -10,17 +10,16 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Decides whether one membership may follow another (Raft paper, section 6; identity.md rule 17).
- * Voters may change only through a joint configuration, which must be followed by the configuration
- * of its new voters. A new voter must have been a learner first. A removed replica must be recorded
- * with the index of its removal, and may never be added again. No two node IDs may share an
- * address. Autopilot may also drop a learner without a record, and that replica may return.
- */
+/// Decides whether one membership may follow another (Raft paper, section 6; identity.md rule 17).
+/// Voters may change only through a joint configuration, which must be followed by the
+/// configuration of its new voters. A new voter must have been a learner first. A removed replica
+/// must be recorded with the index of its removal, and may never be added again. No two node IDs
+/// may share an address. Autopilot may also drop a learner without a record, and that replica may
+/// return.
 public final class MembershipTransitionRules {
   private MembershipTransitionRules() {}
 
-  /** Finds the member's replica in another membership. Returns null if it is absent. */
+  /// Finds the member's replica in another membership. Returns null if it is absent.
   public static @Nullable Member findReplica(Membership other, Member member) {
     return other.members().stream()
         .filter(one -> Objects.equals(one.peer(), member.peer()))
@@ -28,12 +27,10 @@ public final class MembershipTransitionRules {
         .orElse(null);
   }
 
-  /**
-   * Describes the rule that the new membership violates, or returns null if it is legal.
-   *
-   * @param earlier all preceding memberships, starting with the bootstrap record
-   * @param mayDrop whether autopilot manages the group
-   */
+  /// Describes the rule that the new membership violates, or returns null if it is legal.
+  ///
+  /// @param earlier all preceding memberships, starting with the bootstrap record
+  /// @param mayDrop whether autopilot manages the group
   public static @Nullable String findViolation(
       List<Membership> earlier, long index, Membership after, boolean mayDrop) {
     Membership before = earlier.getLast();

@@ -12,10 +12,8 @@ import java.util.List;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Follows the date through the commands of one log, in order, and brings a model's state up to the
- * time and the date of each, and to the results of calls that it applied. Not thread-safe.
- */
+/// Follows the date through the commands of one log, in order, and brings a model's state up to the
+/// time and the date of each, and to the results of calls that it applied. Not thread-safe.
 public final class ModelClock {
   private final Served<?, ?> service;
   private @Nullable GroupDate corrected;
@@ -26,17 +24,15 @@ public final class ModelClock {
     this.service = service;
   }
 
-  /**
-   * Returns whether a model must not receive the command. A model knows no built-in command, and
-   * cannot predict when the date is unknown. Time passes for it all the same.
-   */
+  /// Returns whether a model must not receive the command. A model knows no built-in command, and
+  /// cannot predict when the date is unknown. Time passes for it all the same.
   public static boolean hides(@Nullable Object command, @Nullable Object reply) {
     return (command instanceof Command typed && typed.isBuiltIn())
         || (reply instanceof Reply answer
             && answer.rejection().filter(GroupDate.NOT_AGREED::equals).isPresent());
   }
 
-  /** Moves to the next command. */
+  /// Moves to the next command.
   public void onCommand(
       Object command, long commandTerm, long timeNanos, List<AppliedResult> applied) {
     results = applied;
@@ -47,25 +43,23 @@ public final class ModelClock {
     }
   }
 
-  /** Returns the term of the current command. */
+  /// Returns the term of the current command.
   public long term() {
     return term;
   }
 
-  /** Returns null if the current command has no date. */
+  /// Returns null if the current command has no date.
   public @Nullable GroupDate date() {
     return corrected != null && corrected.term() == term ? corrected : null;
   }
 
-  /** Whether the model follows a date that is unknown now, so that it cannot predict a query. */
+  /// Whether the model follows a date that is unknown now, so that it cannot predict a query.
   public boolean lacksDate() {
     return service.dateTransition() != null && date() == null;
   }
 
-  /**
-   * Returns the state that the current command finds, or null if the model's function does. Timers
-   * fire first, as in the service.
-   */
+  /// Returns the state that the current command finds, or null if the model's function does. Timers
+  /// fire first, as in the service.
   public @Nullable Object advance(Object state, long timeNanos) {
     var transition = transition();
     Object advanced = transition == null ? state : transition.apply(state, timeNanos);
@@ -87,17 +81,15 @@ public final class ModelClock {
     return model.transition().apply((S) state, request, result);
   }
 
-  /** Names the functions of the model that {@link #advance} calls, for a message. */
+  /// Names the functions of the model that [#advance] calls, for a message.
   String describeFunctions() {
     return "advancingTime(...)"
         + (date() == null ? "" : " or advancingDate(...)")
         + (results.isEmpty() ? "" : " or completing(...)");
   }
 
-  /**
-   * Returns the function that advances a state to a replicated time at or after the current
-   * command, or null if the model depends on no time. Later commands do not change it.
-   */
+  /// Returns the function that advances a state to a replicated time at or after the current
+  /// command, or null if the model depends on no time. Later commands do not change it.
   @SuppressWarnings("unchecked") // A wrong state type fails the run at the first command.
   public @Nullable BiFunction<Object, Long, Object> transition() {
     var byTime = (BiFunction<Object, Long, Object>) service.timeTransition();

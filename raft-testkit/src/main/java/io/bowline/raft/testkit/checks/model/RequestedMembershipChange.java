@@ -16,27 +16,23 @@ import java.util.TreeSet;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An operator's request to change the membership, modelled from the documented behaviour of {@code
- * RaftAdmin} and independently of its implementation. The checks use it to decide whether the
- * request could have caused a membership entry, and whether a membership contains everything
- * requested.
- */
+/// An operator's request to change the membership, modelled from the documented behaviour of
+/// `RaftAdmin` and independently of its implementation. The checks use it to decide whether the
+/// request could have caused a membership entry, and whether a membership contains everything
+/// requested.
 public final class RequestedMembershipChange {
   private final List<MemberChange> changes;
   private final Membership base;
   private final boolean forced;
   private final long askedAt;
 
-  /** The address of each node to add. */
+  /// The address of each node to add.
   private final Map<NodeId, String> added = new TreeMap<>();
 
   private final Map<NodeId, Role> roles = new TreeMap<>();
 
-  /**
-   * The role of each node to remove. The ID alone is ambiguous: while a voter is being replaced
-   * under the same node ID, its replacement is listed as a learner.
-   */
+  /// The role of each node to remove. The ID alone is ambiguous: while a voter is being replaced
+  /// under the same node ID, its replacement is listed as a learner.
   private final Map<NodeId, Role> removed = new TreeMap<>();
 
   private final Map<NodeId, String> moved = new TreeMap<>();
@@ -44,10 +40,10 @@ public final class RequestedMembershipChange {
   private final Set<Integer> sentTo = new TreeSet<>();
   private @Nullable GroupSettings settings;
 
-  /** The requested feature level, or 0 if the request does not raise it. */
+  /// The requested feature level, or 0 if the request does not raise it.
   private int featureLevel;
 
-  /** The requested application level, or 0 if the request does not raise it. */
+  /// The requested application level, or 0 if the request does not raise it.
   private int applicationLevel;
 
   private long readIndex;
@@ -56,12 +52,10 @@ public final class RequestedMembershipChange {
   private boolean finished;
   private boolean abandoned;
 
-  /**
-   * Creates a request based on the membership that the operator has read.
-   *
-   * @param readIndex the log index of that membership, which must still be current when the change
-   *     is made; negative if the receiving node chooses the index
-   */
+  /// Creates a request based on the membership that the operator has read.
+  ///
+  /// @param readIndex the log index of that membership, which must still be current when the change
+  ///   is made; negative if the receiving node chooses the index
   public RequestedMembershipChange(
       List<MemberChange> changes, Membership base, long readIndex, boolean forced, long askedAt) {
     this.changes = List.copyOf(changes);
@@ -72,7 +66,7 @@ public final class RequestedMembershipChange {
     changes.forEach(this::recordChange);
   }
 
-  /** Whether this request was sent to the slot and removes or demotes the given ID. */
+  /// Whether this request was sent to the slot and removes or demotes the given ID.
   public boolean revokesVote(int slot, NodeId id) {
     return sentTo.contains(slot) && (removed.containsKey(id) || roles.get(id) == Role.LEARNER);
   }
@@ -111,7 +105,7 @@ public final class RequestedMembershipChange {
     return changes;
   }
 
-  /** Returns the membership on which the operator based the request. */
+  /// Returns the membership on which the operator based the request.
   public Membership base() {
     return base;
   }
@@ -128,82 +122,76 @@ public final class RequestedMembershipChange {
     return askedAt;
   }
 
-  /** Records the log index of the membership on which the node says that it based this change. */
+  /// Records the log index of the membership on which the node says that it based this change.
   public void setExpectedIndex(long index) {
     readIndex = index;
   }
 
-  /** Records that the request was sent to the node. */
+  /// Records that the request was sent to the node.
   public void recordSentTo(int slot) {
     sentTo.add(slot);
     calls++;
   }
 
-  /** Returns how often the request has been sent. */
+  /// Returns how often the request has been sent.
   public int calls() {
     return calls;
   }
 
-  /**
-   * Records that a leader has appended a joint configuration that no other request could have
-   * caused.
-   */
+  /// Records that a leader has appended a joint configuration that no other request could have
+  /// caused.
   public void decided() {
     decided = true;
   }
 
-  /** Whether the request was sent only once and its joint configuration was appended. */
+  /// Whether the request was sent only once and its joint configuration was appended.
   public boolean wasAppendedOnOnlyAttempt() {
     return decided && calls == 1;
   }
 
-  /** Marks the request as finished, so it must cause no further entries. */
+  /// Marks the request as finished, so it must cause no further entries.
   public void end() {
     finished = true;
   }
 
-  /** Records that the leader gave the request up, possibly after it had added learners. */
+  /// Records that the leader gave the request up, possibly after it had added learners.
   public void abandon() {
     abandoned = true;
   }
 
-  /**
-   * Whether the node may have appended this request's learners before it gave the request up. The
-   * checks see an entry only when it is written, which a stalled disk delays.
-   */
+  /// Whether the node may have appended this request's learners before it gave the request up. The
+  /// checks see an entry only when it is written, which a stalled disk delays.
   public boolean mayHaveLeftLearners(int slot) {
     return abandoned && !added.isEmpty() && sentTo.contains(slot);
   }
 
-  /** Whether the node may still append an entry for this request. */
+  /// Whether the node may still append an entry for this request.
   public boolean mayBeDoneBy(int slot) {
     return !finished && sentTo.contains(slot);
   }
 
-  /** Whether the other request asks for the same changes. */
+  /// Whether the other request asks for the same changes.
   public boolean hasSameChanges(RequestedMembershipChange other) {
     return changes.equals(other.changes);
   }
 
-  /** Returns the IDs of the nodes to add. */
+  /// Returns the IDs of the nodes to add.
   public Set<NodeId> newcomers() {
     return added.keySet();
   }
 
-  /** Whether the request adds the node. */
+  /// Whether the request adds the node.
   public boolean adds(NodeId id) {
     return added.containsKey(id);
   }
 
-  /** Whether the request could change the set of voters. */
+  /// Whether the request could change the set of voters.
   public boolean concernsVoters() {
     return !roles.isEmpty() || !removed.isEmpty();
   }
 
-  /**
-   * Returns the voters after the change. The data directory ID (incarnation) of an added node is
-   * not known yet, so it matches any replica with that node ID.
-   */
+  /// Returns the voters after the change. The data directory ID (incarnation) of an added node is
+  /// not known yet, so it matches any replica with that node ID.
   public Membership plannedVoters() {
     Map<NodeId, Member> voters = new TreeMap<>();
     ReferenceQuorum.incoming(base).forEach(voter -> voters.put(voter.id(), voter.as(Role.VOTER)));
@@ -220,7 +208,7 @@ public final class RequestedMembershipChange {
     return voters.isEmpty() ? base : new Membership(List.copyOf(voters.values()), base.settings());
   }
 
-  /** Whether the request removes this member, as opposed to its replacement with the same ID. */
+  /// Whether the request removes this member, as opposed to its replacement with the same ID.
   private boolean removes(Member member) {
     if (!isRenewed(member.id())) {
       return removed.get(member.id()) == member.role();
@@ -233,7 +221,7 @@ public final class RequestedMembershipChange {
     return removed.containsKey(id) && added.containsKey(id);
   }
 
-  /** Whether the membership contains all requested changes. */
+  /// Whether the membership contains all requested changes.
   public boolean isSatisfiedBy(Membership done) {
     return !done.isJoint()
         && done.members().stream().noneMatch(this::removes)
@@ -261,10 +249,8 @@ public final class RequestedMembershipChange {
         && member.attributes().equals(as.attributes());
   }
 
-  /**
-   * Whether two sets of group settings are equal apart from their feature levels (protocol
-   * versions).
-   */
+  /// Whether two sets of group settings are equal apart from their feature levels (protocol
+  /// versions).
   private static boolean haveSameLimits(GroupSettings one, GroupSettings other) {
     return one.sessionLifetimeNanos() == other.sessionLifetimeNanos()
         && one.maxSessions() == other.maxSessions()
@@ -273,10 +259,8 @@ public final class RequestedMembershipChange {
         && one.leaseBoundNanos() == other.leaseBoundNanos();
   }
 
-  /**
-   * Whether this request accounts for every difference between a non-joint membership and its
-   * successor.
-   */
+  /// Whether this request accounts for every difference between a non-joint membership and its
+  /// successor.
   public boolean explains(Membership before, Membership after) {
     for (Member old : before.members()) {
       Member now = MembershipTransitionRules.findReplica(after, old);
@@ -303,10 +287,8 @@ public final class RequestedMembershipChange {
         || (settings != null && haveSameLimits(after.settings(), settings));
   }
 
-  /**
-   * Whether the request adds this member. A member that replaces one with the same node ID inherits
-   * its priority and attributes.
-   */
+  /// Whether the request adds this member. A member that replaces one with the same node ID
+  /// inherits its priority and attributes.
   private boolean explainsAddition(Membership before, Member now) {
     Member old = isRenewed(now.id()) ? before.member(now.id()) : null;
     return now.address().equals(added.get(now.id()))

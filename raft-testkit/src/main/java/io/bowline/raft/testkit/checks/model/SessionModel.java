@@ -16,13 +16,11 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A simple reference implementation of the session table, driven by the committed entries
- * (docs/design/protocol.md). Comparing nodes with it detects bugs that affect all nodes in the same
- * way.
- */
+/// A simple reference implementation of the session table, driven by the committed entries
+/// (docs/design/protocol.md). Comparing nodes with it detects bugs that affect all nodes in the
+/// same way.
 public final class SessionModel {
-  /** Supplies the hash and length of the reply to the command at an index. */
+  /// Supplies the hash and length of the reply to the command at an index.
   public interface Replies {
     int hash(long index);
 
@@ -33,10 +31,8 @@ public final class SessionModel {
   private static final int MAX_QUOTAS_PER_SESSION = 4;
   private static final long MIN_IDLE_BEFORE_EVICTION_NANOS = 60_000_000_000L;
 
-  /**
-   * A log entry that affects client sessions. Depending on the entry's type, {@code what} holds the
-   * key that identifies a session, the session header of a command, or new group settings.
-   */
+  /// A log entry that affects client sessions. Depending on the entry's type, `what` holds the key
+  /// that identifies a session, the session header of a command, or new group settings.
   private record SessionEntry(EntryType type, long time, Object what) {}
 
   private final Replies replies;
@@ -46,16 +42,16 @@ public final class SessionModel {
   private GroupSettings settings;
   private long applied;
 
-  /** The index at position 0 of {@link #hashes}. */
+  /// The index at position 0 of [#hashes].
   private long baseIndex;
 
-  /** Creates a model for a group with these initial settings. */
+  /// Creates a model for a group with these initial settings.
   public SessionModel(GroupSettings settings, Replies replies) {
     this.settings = settings;
     this.replies = replies;
   }
 
-  /** Records an entry when it is first sent or written. */
+  /// Records an entry when it is first sent or written.
   public void written(EntryBatch.Cursor entry) {
     Object what =
         switch (entry.type()) {
@@ -70,7 +66,7 @@ public final class SessionModel {
     }
   }
 
-  /** Returns the hash of the session table after the entry at the index is applied. */
+  /// Returns the hash of the session table after the entry at the index is applied.
   public long hashAt(long index, LogTermModel committed) {
     while (applied < index) {
       applied++;
@@ -87,7 +83,7 @@ public final class SessionModel {
     return hashes[(int) Math.max(0, index - baseIndex)];
   }
 
-  /** Declares that the table is empty at {@code index}, where the run begins. */
+  /// Declares that the table is empty at `index`, where the run begins.
   public void startAfter(long index) {
     baseIndex = index;
     applied = index;
@@ -191,11 +187,9 @@ public final class SessionModel {
     }
   }
 
-  /**
-   * Returns the hash of the whole session table, which is the sum of the hashes of its sessions.
-   * The result depends on when each session was last used, but not on the order of the list
-   * (docs/design/protocol.md).
-   */
+  /// Returns the hash of the whole session table, which is the sum of the hashes of its sessions.
+  /// The result depends on when each session was last used, but not on the order of the list
+  /// (docs/design/protocol.md).
   private long hash() {
     long sum = 0;
     for (Session session : sessions) {

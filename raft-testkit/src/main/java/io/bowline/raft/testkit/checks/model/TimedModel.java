@@ -12,21 +12,19 @@ import java.util.TreeMap;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Wraps a model without keys, and brings its state up to the replicated time before each command.
- * That mirrors a service, whose due timers fire before a command and never before a query.
- *
- * <p>It holds the time of the current command, so it serves only one run, in log order.
- */
+/// Wraps a model without keys, and brings its state up to the replicated time before each command.
+/// That mirrors a service, whose due timers fire before a command and never before a query.
+///
+/// It holds the time of the current command, so it serves only one run, in log order.
 public final class TimedModel<S, C, R> implements Model<S, Request<C>, R> {
   private final Simulation simulation;
   private final Model<S, Request<C>, R> model;
   private final ModelClock clock;
 
-  /** The state after a command, and the function that advances it until the next one. */
+  /// The state after a command, and the function that advances it until the next one.
   private record Step<S>(S state, BiFunction<Object, Long, Object> transition) {}
 
-  /** By the log index of the command. Index 0 has the initial state. */
+  /// By the log index of the command. Index 0 has the initial state.
   private final TreeMap<Long, Step<S>> steps = new TreeMap<>();
 
   private long index;
@@ -39,7 +37,7 @@ public final class TimedModel<S, C, R> implements Model<S, Request<C>, R> {
     steps.put(0L, new Step<>(model.initial(), requireNonNull(clock.transition())));
   }
 
-  /** Sets the log index and the replicated time of the next command. */
+  /// Sets the log index and the replicated time of the next command.
   void setCommand(long nextIndex, long nanos) {
     index = nextIndex;
     timeNanos = nanos;
@@ -61,7 +59,7 @@ public final class TimedModel<S, C, R> implements Model<S, Request<C>, R> {
     return after;
   }
 
-  /** Returns the check for reads after the command that has this index and time. */
+  /// Returns the check for reads after the command that has this index and time.
   public LateReadCheck<Object> lateReadsAfter(long command, long nanos) {
     Step<S> step = steps.getOrDefault(command, steps.firstEntry().getValue());
     return new LateReadCheck<>(initial(), step.state(), step.transition(), nanos);

@@ -10,19 +10,15 @@ import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.util.ArrayDeque;
 
-/**
- * Checks that a node stays within its limits on uncommitted bytes, cached entries and timers, and
- * that none of its executors has a lasting backlog. A single batch of entries may be larger than a
- * byte limit.
- */
+/// Checks that a node stays within its limits on uncommitted bytes, cached entries and timers, and
+/// that none of its executors has a lasting backlog. A single batch of entries may be larger than a
+/// byte limit.
 public final class ResourceLimitChecks {
-  /**
-   * Maximum number of timers that a node may have scheduled. Its executors, disk and transport need
-   * only a few each, regardless of load.
-   */
+  /// Maximum number of timers that a node may have scheduled. Its executors, disk and transport
+  /// need only a few each, regardless of load.
   static final int MAX_TIMERS = 24;
 
-  /** A queue may exceed this length for at most {@link #MAX_BACKLOG_NANOS}. */
+  /// A queue may exceed this length for at most [#MAX_BACKLOG_NANOS].
   static final int SHORT_QUEUE = 64;
 
   static final long MAX_BACKLOG_NANOS = 30_000_000_000L;
@@ -50,12 +46,12 @@ public final class ResourceLimitChecks {
     return simulation.failure(check, Names.id(slot) + " " + what);
   }
 
-  /** Returns the bytes of requests that all leaders have appended, including each retry. */
+  /// Returns the bytes of requests that all leaders have appended, including each retry.
   public long appendedBytes() {
     return appendedBytes;
   }
 
-  /** Checks the limit on uncommitted bytes when a leader appends a batch. */
+  /// Checks the limit on uncommitted bytes when a leader appends a batch.
   public void appended(int leader, EntryBatch batch, long committed) {
     committed(leader, committed);
     if (isInternalEntry(batch)) {
@@ -96,18 +92,16 @@ public final class ResourceLimitChecks {
     }
   }
 
-  /** Resets the node's uncommitted bytes after a leadership change or restart. */
+  /// Resets the node's uncommitted bytes after a leadership change or restart.
   public void resetUncommitted(int slot) {
     uncommitted[slot].clear();
     uncommittedBytes[slot] = 0;
   }
 
-  /**
-   * Checks the size of a node's in-memory cache of recent entries. The node must have stored and
-   * applied all its entries, so that they can be evicted.
-   *
-   * @param largest bytes of the largest batch that the node has written
-   */
+  /// Checks the size of a node's in-memory cache of recent entries. The node must have stored and
+  /// applied all its entries, so that they can be evicted.
+  ///
+  /// @param largest bytes of the largest batch that the node has written
   public void checkTailCache(int slot, long bytes, long largest) {
     if (bytes > Math.max(settings[slot].tailCacheBytes(), largest)) {
       throw fail(
@@ -121,7 +115,7 @@ public final class ResourceLimitChecks {
     }
   }
 
-  /** Checks the timer count and queue length of a running process. Called periodically. */
+  /// Checks the timer count and queue length of a running process. Called periodically.
   public void checkTimersAndQueue(int slot, int timers, int waiting, boolean isPaused) {
     if (timers > MAX_TIMERS) {
       throw FailureKind.OVERRUN.mark(

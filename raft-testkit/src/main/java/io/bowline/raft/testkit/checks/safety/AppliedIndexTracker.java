@@ -9,11 +9,9 @@ import io.bowline.raft.testkit.network.SimulatedNetwork;
 import java.util.Arrays;
 import java.util.function.Predicate;
 
-/**
- * Checks that a watch (a call that waits for an index to be applied) succeeds only after the
- * requested voters have applied that index. Tracks the highest index that each node has applied,
- * across restarts.
- */
+/// Checks that a watch (a call that waits for an index to be applied) succeeds only after the
+/// requested voters have applied that index. Tracks the highest index that each node has applied,
+/// across restarts.
 public final class AppliedIndexTracker implements SimulatedNetwork.Observer {
   private final ProtocolChecks protocol;
   private final long[] highest;
@@ -30,7 +28,7 @@ public final class AppliedIndexTracker implements SimulatedNetwork.Observer {
     latest[slot] = index;
   }
 
-  /** Returns the index that the node applied most recently, which a restart can lower. */
+  /// Returns the index that the node applied most recently, which a restart can lower.
   public long latest(int slot) {
     return latest[slot];
   }
@@ -38,20 +36,16 @@ public final class AppliedIndexTracker implements SimulatedNetwork.Observer {
   @Override
   public void sent(int from, int to, Message message) {}
 
-  /**
-   * Records that an injected fault corrupted a message. That message may overstate the sender's
-   * applied index, so from now on the sender is assumed to have applied any index.
-   */
+  /// Records that an injected fault corrupted a message. That message may overstate the sender's
+  /// applied index, so from now on the sender is assumed to have applied any index.
   @Override
   public void altered(int from, int to) {
     highest[from] = Long.MAX_VALUE;
   }
 
-  /**
-   * Fails the run unless enough voters have applied the index: a majority or all of them, as {@code
-   * reach} specifies. The voters may be those of any membership that the node could have used since
-   * the time {@code askedAt}.
-   */
+  /// Fails the run unless enough voters have applied the index: a majority or all of them, as
+  /// `reach` specifies. The voters may be those of any membership that the node could have used
+  /// since the time `askedAt`.
   public void requireApplied(int slot, long index, Reach reach, long askedAt) {
     Predicate<Member> hasApplied = member -> highest[Names.slot(member.id())] >= index;
     boolean reached =

@@ -11,10 +11,8 @@ import io.bowline.raft.testkit.engine.Names;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/**
- * Checks that an entry is durable on a quorum of voters when it is first reported as committed
- * (Raft paper, sections 5.4.2 and 6).
- */
+/// Checks that an entry is durable on a quorum of voters when it is first reported as committed
+/// (Raft paper, sections 5.4.2 and 6).
 final class CommitQuorumChecks {
   private final ProtocolChecks protocol;
   private final int nodes;
@@ -28,17 +26,15 @@ final class CommitQuorumChecks {
     return protocol.node(slot).durable().log();
   }
 
-  /**
-   * Fails the run unless the newly committed entry is durable on a majority of the voters in effect
-   * at its index (the new voters, if that configuration is joint). If the same advance of the
-   * commit index also commits a joint configuration, that configuration needs a majority of both
-   * its old and its new voters.
-   *
-   * <p>Memberships later in the log are ignored, because the leader may have appended them after it
-   * counted the replicas and before it reported the commit.
-   *
-   * @return a durable log that contains the entry
-   */
+  /// Fails the run unless the newly committed entry is durable on a majority of the voters in
+  /// effect at its index (the new voters, if that configuration is joint). If the same advance of
+  /// the commit index also commits a joint configuration, that configuration needs a majority of
+  /// both its old and its new voters.
+  ///
+  /// Memberships later in the log are ignored, because the leader may have appended them after it
+  /// counted the replicas and before it reported the commit.
+  ///
+  /// @return a durable log that contains the entry
   LogTermModel requireQuorum(int slot, long term, long index) {
     for (int other = 0; other < nodes; other++) {
       LogTermModel sample = log(other);
@@ -75,10 +71,8 @@ final class CommitQuorumChecks {
     return inForce != null && budget.isOnQuorum(ReferenceQuorum.incoming(inForce), sample, index);
   }
 
-  /**
-   * Records, for the simulator's coverage report, the circumstances in which the node advanced the
-   * commit index from {@code before}.
-   */
+  /// Records, for the simulator's coverage report, the circumstances in which the node advanced the
+  /// commit index from `before`.
   void recordCoverage(int slot, long term, long before) {
     Marks marks = protocol.marks();
     LogTermModel committed = protocol.committed();

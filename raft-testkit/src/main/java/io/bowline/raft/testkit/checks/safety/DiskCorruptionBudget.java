@@ -14,22 +14,20 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/**
- * Tracks corrupted disks and limits corruption to what Raft can tolerate. A disk may be corrupted
- * only if a quorum remains without it and every quorum still includes a copy of the committed
- * entries. This must hold for the current membership and every membership that may follow.
- */
+/// Tracks corrupted disks and limits corruption to what Raft can tolerate. A disk may be corrupted
+/// only if a quorum remains without it and every quorum still includes a copy of the committed
+/// entries. This must hold for the current membership and every membership that may follow.
 public final class DiskCorruptionBudget {
   private final Simulation simulation;
   private final ProtocolChecks protocol;
   private final boolean[] corrupted;
 
-  /** Per node, whether all of its snapshots have been corrupted at some point. */
+  /// Per node, whether all of its snapshots have been corrupted at some point.
   private final boolean[] stateless;
 
   private final Map<Integer, BooleanSupplier> corruptDatabases = new TreeMap<>();
 
-  /** Memberships that pending operator requests may still produce. */
+  /// Memberships that pending operator requests may still produce.
   private Supplier<List<Membership>> planned = List::of;
 
   DiskCorruptionBudget(Simulation simulation, ProtocolChecks protocol, int nodes) {
@@ -39,7 +37,7 @@ public final class DiskCorruptionBudget {
     this.stateless = new boolean[nodes];
   }
 
-  /** Sets the source of memberships that are requested but not yet in any log. */
+  /// Sets the source of memberships that are requested but not yet in any log.
   public void setPlannedMemberships(Supplier<List<Membership>> operators) {
     planned = operators;
   }
@@ -48,21 +46,19 @@ public final class DiskCorruptionBudget {
     corrupted[slot] = true;
   }
 
-  /** Records that the machine has a new, intact disk that no quorum has relied on. */
+  /// Records that the machine has a new, intact disk that no quorum has relied on.
   public void renewed(int slot) {
     corrupted[slot] = false;
   }
 
-  /**
-   * Records that the node has no intact snapshot. It cannot be elected until a leader sends it one
-   * (durability.md rule P6).
-   */
+  /// Records that the node has no intact snapshot. It cannot be elected until a leader sends it one
+  /// (durability.md rule P6).
   public void lostState(int slot) {
     stateless[slot] = true;
     protocol.node(slot).hints().applied(0);
   }
 
-  /** Counts the node as having no state for as long as its database is corrupt. */
+  /// Counts the node as having no state for as long as its database is corrupt.
   public void lacksStateWhile(int slot, BooleanSupplier isCorrupt) {
     corruptDatabases.put(slot, isCorrupt);
   }
@@ -77,26 +73,22 @@ public final class DiskCorruptionBudget {
     return corrupted[slot];
   }
 
-  /** Whether the member's data has been corrupted or erased. */
+  /// Whether the member's data has been corrupted or erased.
   public boolean isLost(Member member) {
     return corrupted[Names.slot(member.id())] || !protocol.bootstrap().replicaExists(member);
   }
 
-  /**
-   * Returns the committed membership and every membership that the changes already in progress may
-   * produce.
-   */
+  /// Returns the committed membership and every membership that the changes already in progress may
+  /// produce.
   public List<Membership> possibleMemberships() {
     List<Membership> all = protocol.members().since(simulation.now() + 1);
     all.addAll(planned.get());
     return all;
   }
 
-  /**
-   * Whether the group can tolerate corruption of this node's disk, which must still be intact.
-   * Returns false until all voters have completed bootstrap, because only then can they tell a
-   * replaced data directory from the original.
-   */
+  /// Whether the group can tolerate corruption of this node's disk, which must still be intact.
+  /// Returns false until all voters have completed bootstrap, because only then can they tell a
+  /// replaced data directory from the original.
   public boolean mayCorrupt(int slot) {
     if (corrupted[slot]
         || protocol.bootstrap().replica(slot) == null
@@ -114,10 +106,8 @@ public final class DiskCorruptionBudget {
             ReferenceQuorum.hasMajority(voters, stays) && intersectsEveryQuorum(voters, holds));
   }
 
-  /**
-   * Whether every quorum includes another disk with all entries that this node may have
-   * acknowledged. Earlier memberships count too, because a lagging node may still use them.
-   */
+  /// Whether every quorum includes another disk with all entries that this node may have
+  /// acknowledged. Earlier memberships count too, because a lagging node may still use them.
   public boolean othersHoldAllOf(int slot) {
     LogTermModel own = protocol.node(slot).durable().log();
     List<ReferenceMembershipHistory.Committed> history = protocol.members().history();
@@ -154,10 +144,8 @@ public final class DiskCorruptionBudget {
     return index == 0 || held.contains(index, log.termAt(index));
   }
 
-  /**
-   * Whether the entry is durable on a majority of the voters. A voter whose disk was corrupted or
-   * erased counts as having the entry, provided that at least one intact disk has it.
-   */
+  /// Whether the entry is durable on a majority of the voters. A voter whose disk was corrupted or
+  /// erased counts as having the entry, provided that at least one intact disk has it.
   boolean isOnQuorum(List<Member> voters, LogTermModel log, long index) {
     int holders =
         ReferenceQuorum.count(voters, member -> !isLost(member) && holds(member, log, index));

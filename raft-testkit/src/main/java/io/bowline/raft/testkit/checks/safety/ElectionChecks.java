@@ -10,16 +10,12 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/**
- * Records the leader of each term and checks Leader Completeness: a leader's log contains every
- * entry committed in earlier terms (Raft paper, section 5.4.3). {@link VoteTally} checks that a
- * quorum elected it.
- */
+/// Records the leader of each term and checks Leader Completeness: a leader's log contains every
+/// entry committed in earlier terms (Raft paper, section 5.4.3). [VoteTally] checks that a quorum
+/// elected it.
 public final class ElectionChecks {
-  /**
-   * The leader of one term, its log when it was elected, and the end of the log in its vote
-   * request.
-   */
+  /// The leader of one term, its log when it was elected, and the end of the log in its vote
+  /// request.
   record ElectedLeader(int slot, LogTermModel atElection, long asked) {}
 
   private final Simulation simulation;
@@ -30,7 +26,7 @@ public final class ElectionChecks {
   private final TreeMap<Long, ElectedLeader> leaders = new TreeMap<>();
   private final Map<Integer, EntryId> asked = new TreeMap<>();
 
-  /** The highest commit index reported by the leader of each term. */
+  /// The highest commit index reported by the leader of each term.
   private final TreeMap<Long, Long> commitByTerm = new TreeMap<>();
 
   private final long[] startedAt;
@@ -72,23 +68,23 @@ public final class ElectionChecks {
     return lead != null && lead.slot() == slot;
   }
 
-  /** Returns the slot of the term's leader, or -1 if none is known. */
+  /// Returns the slot of the term's leader, or -1 if none is known.
   public int leaderOf(long term) {
     ElectedLeader lead = leaders.get(term);
     return lead == null ? -1 : lead.slot();
   }
 
-  /** Returns the known leaders of all later terms. */
+  /// Returns the known leaders of all later terms.
   SortedMap<Long, ElectedLeader> leadersAfter(long term) {
     return leaders.tailMap(term, false);
   }
 
-  /** Records a commit index reported by the term's leader. */
+  /// Records a commit index reported by the term's leader.
   void onCommitReported(long term, long index) {
     commitByTerm.put(term, index);
   }
 
-  /** Returns the highest commit index reported in this term or an earlier one. */
+  /// Returns the highest commit index reported in this term or an earlier one.
   long committedUpTo(long term) {
     long highest = 0;
     for (long index : commitByTerm.headMap(term, true).values()) {
@@ -102,11 +98,9 @@ public final class ElectionChecks {
     votes.onCampaign(slot, ask.term());
   }
 
-  /**
-   * Records a leader and checks that it has a quorum of votes and all committed entries.
-   *
-   * @return false if the term's leader was already known
-   */
+  /// Records a leader and checks that it has a quorum of votes and all committed entries.
+  ///
+  /// @return false if the term's leader was already known
   boolean elected(int slot, long term) {
     if (leaders.containsKey(term)) {
       return false;
@@ -161,10 +155,7 @@ public final class ElectionChecks {
     marks.newestTerm = Math.max(marks.newestTerm, term);
   }
 
-  /**
-   * Returns the term of the entry at {@code index} in the log of the leader of {@code term}, or 0
-   * if unknown.
-   */
+  /// Returns the term of the entry at `index` in the log of the leader of `term`, or 0 if unknown.
   long leadersTermAt(long term, long index) {
     ElectedLeader lead = leaders.get(term);
     if (lead == null || (index > lead.atElection().last() && index <= lead.asked())) {
@@ -173,7 +164,7 @@ public final class ElectionChecks {
     return index <= lead.atElection().last() ? lead.atElection().termAt(index) : term;
   }
 
-  /** Returns the latest term in which the node was leader, or 0 if it never was. */
+  /// Returns the latest term in which the node was leader, or 0 if it never was.
   long newestTermOf(int slot) {
     for (Map.Entry<Long, ElectedLeader> lead : leaders.descendingMap().entrySet()) {
       if (lead.getValue().slot() == slot) {

@@ -10,21 +10,19 @@ import io.bowline.raft.testkit.network.SimulatedNetwork;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks that a leader with snapshots answers a learner's empty log with a fresh snapshot, and not
- * with the start of the log or an older snapshot (protocol.md rule 43).
- *
- * <p>A leader that drops the minimum snapshot index probes the end of its log again. Such a probe
- * ends the check for that learner and term, although it may also be a mere retransmission. So does
- * a repeated report, which such a leader takes for the answer to a probe that it has yet to send.
- */
+/// Checks that a leader with snapshots answers a learner's empty log with a fresh snapshot, and not
+/// with the start of the log or an older snapshot (protocol.md rule 43).
+///
+/// A leader that drops the minimum snapshot index probes the end of its log again. Such a probe
+/// ends the check for that learner and term, although it may also be a mere retransmission. So does
+/// a repeated report, which such a leader takes for the answer to a probe that it has yet to send.
 public final class FreshSnapshotChecks implements SimulatedNetwork.Observer {
-  /** A replica's first report of an empty log in a term. */
+  /// A replica's first report of an empty log in a term.
   private static final class Report {
     final long term;
     final Peer replica;
 
-    /** The rejected index. The leader's minimum snapshot index is at least as high. */
+    /// The rejected index. The leader's minimum snapshot index is at least as high.
     final long index;
 
     final long receivedAt;
@@ -42,10 +40,10 @@ public final class FreshSnapshotChecks implements SimulatedNetwork.Observer {
   private final ProtocolChecks protocol;
   private final IntPredicate isSnapshottable;
 
-  /** The latest report, by the slots of the leader and the follower. */
+  /// The latest report, by the slots of the leader and the follower.
   private final @Nullable Report[][] reports;
 
-  /** The latest term in which each node asked for a snapshot, which may then be an older one. */
+  /// The latest term in which each node asked for a snapshot, which may then be an older one.
   private final long[] requestTerms;
 
   public FreshSnapshotChecks(
@@ -117,7 +115,7 @@ public final class FreshSnapshotChecks implements SimulatedNetwork.Observer {
     }
   }
 
-  /** Whether the replica has had no vote since its report. */
+  /// Whether the replica has had no vote since its report.
   private boolean isLearner(Report report) {
     for (Membership membership : protocol.members().since(report.receivedAt)) {
       Member member = membership.member(report.replica);

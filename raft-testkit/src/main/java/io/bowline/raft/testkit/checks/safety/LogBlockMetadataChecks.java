@@ -9,11 +9,9 @@ import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks the metadata stored with a node's log entries. The commit index stored with each write
- * (the commit hint) must keep up with the applied index. An idle log must end in a sync block: an
- * empty block which shows recovery that all earlier entries were fsynced (durability.md rule D-c).
- */
+/// Checks the metadata stored with a node's log entries. The commit index stored with each write
+/// (the commit hint) must keep up with the applied index. An idle log must end in a sync block: an
+/// empty block which shows recovery that all earlier entries were fsynced (durability.md rule D-c).
 public final class LogBlockMetadataChecks {
   private final Simulation simulation;
   private final SimulatedDisk disk;
@@ -36,7 +34,7 @@ public final class LogBlockMetadataChecks {
     return simulation.failure(check, Names.id(slot) + " " + what);
   }
 
-  /** Resets the state when a new process opens the log. */
+  /// Resets the state when a new process opens the log.
   void opened(Incarnation replica) {
     owner = replica;
     applied = 0;
@@ -44,32 +42,30 @@ public final class LogBlockMetadataChecks {
     written = false;
   }
 
-  /** Records the node's applied index. */
+  /// Records the node's applied index.
   void applied(long index) {
     applied = index;
   }
 
-  /** Returns the applied index of the current process. */
+  /// Returns the applied index of the current process.
   public long applied() {
     return applied;
   }
 
-  /** Counts one read of entries from storage. */
+  /// Counts one read of entries from storage.
   void onLogRead() {
     readBacks++;
   }
 
-  /** Returns the number of log reads from storage, across restarts. */
+  /// Returns the number of log reads from storage, across restarts.
   public long readBacks() {
     return readBacks;
   }
 
-  /**
-   * Checks that the commit index stored with an append does not lag the applied index, and records
-   * it.
-   *
-   * @param required the last applied entry that the node must know to be in its durable log
-   */
+  /// Checks that the commit index stored with an append does not lag the applied index, and records
+  /// it.
+  ///
+  /// @param required the last applied entry that the node must know to be in its durable log
   void checkCommitHint(long commitIndex, long required, LongPredicate hasSnapshotAt) {
     // Restoring a snapshot raises the applied index before the Raft stage learns of it.
     if (commitIndex < required && !hasSnapshotAt.test(applied)) {
@@ -84,10 +80,8 @@ public final class LogBlockMetadataChecks {
     written = true;
   }
 
-  /**
-   * Checks that an idle log ends in a sync block, which records that all entries up to index {@code
-   * last} were fsynced.
-   */
+  /// Checks that an idle log ends in a sync block, which records that all entries up to index
+  /// `last` were fsynced.
   public void requireDurabilityProof(long last) {
     String missing =
         written && owner != null ? layout.checkIdleLog(disk, owner, last, commitHint) : null;

@@ -14,16 +14,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
 
-/**
- * Checks the membership entries in one node's log. A leader may append one only after the previous
- * one and an entry of its own term have committed. A restart must recover all of them.
- */
+/// Checks the membership entries in one node's log. A leader may append one only after the previous
+/// one and an entry of its own term have committed. A restart must recover all of them.
 final class MembershipLogChecks {
   private final Simulation simulation;
   private final ProtocolChecks protocol;
   private final int slot;
 
-  /** Whether the Raft stage calls the storage itself, before it reports its commit index. */
+  /// Whether the Raft stage calls the storage itself, before it reports its commit index.
   private final boolean appendsInline;
 
   private final TreeMap<Long, Membership> held = new TreeMap<>();
@@ -37,7 +35,7 @@ final class MembershipLogChecks {
     this.slot = slot;
   }
 
-  /** Checks that recovery found exactly the membership entries that the recovered log contains. */
+  /// Checks that recovery found exactly the membership entries that the recovered log contains.
   void opened(LogTermModel recovered, LogShape read) {
     held.clear();
     List<MembershipAt> expected = membershipsIn(recovered, read.before().index());
@@ -51,10 +49,8 @@ final class MembershipLogChecks {
     }
   }
 
-  /**
-   * Returns the membership entries written by this node that the log contains after the index,
-   * oldest first.
-   */
+  /// Returns the membership entries written by this node that the log contains after the index,
+  /// oldest first.
   private List<MembershipAt> membershipsIn(LogTermModel log, long afterIndex) {
     return everWritten.stream()
         .filter(at -> at.id().index() > afterIndex && log.contains(at.id().index(), at.id().term()))
@@ -62,16 +58,14 @@ final class MembershipLogChecks {
         .toList();
   }
 
-  /** Forgets the memberships from index {@code first} on. */
+  /// Forgets the memberships from index `first` on.
   void truncated(long first) {
     simulation.marks().hitIf(held.ceilingKey(first) != null, LogCoverage.TRUNCATED_MEMBERSHIP);
     held.tailMap(first, true).clear();
   }
 
-  /**
-   * Forgets the membership entries of the old log and keeps only the membership of the snapshot
-   * that the node has installed.
-   */
+  /// Forgets the membership entries of the old log and keeps only the membership of the snapshot
+  /// that the node has installed.
   void installed(MembershipAt at) {
     held.clear();
     if (at.id().index() > 0) {
@@ -79,7 +73,7 @@ final class MembershipLogChecks {
     }
   }
 
-  /** Checks a membership entry that the node writes while in the given term. */
+  /// Checks a membership entry that the node writes while in the given term.
   void onAppend(MembershipAt at, long term) {
     long before = held.isEmpty() ? 0 : held.lastKey();
     boolean leads = protocol.isLeader(slot, term);

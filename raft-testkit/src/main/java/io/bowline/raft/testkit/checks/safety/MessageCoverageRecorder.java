@@ -11,10 +11,8 @@ import java.util.Arrays;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/**
- * Watches network messages for rare events that the simulator must exercise (coverage points), and
- * counts them.
- */
+/// Watches network messages for rare events that the simulator must exercise (coverage points), and
+/// counts them.
 public final class MessageCoverageRecorder implements SimulatedNetwork.Observer {
   private static final int LARGE_BATCH_ENTRIES = 16;
 
@@ -29,10 +27,8 @@ public final class MessageCoverageRecorder implements SimulatedNetwork.Observer 
   private final long[] heardLeaderAt;
   private long position;
 
-  /**
-   * Remembers earlier messages from one node to another, so that rare message sequences can be
-   * recognized.
-   */
+  /// Remembers earlier messages from one node to another, so that rare message sequences can be
+  /// recognized.
   private static final class LinkState {
     private long term;
     private int replication;
@@ -40,20 +36,16 @@ public final class MessageCoverageRecorder implements SimulatedNetwork.Observer 
     private long askedAt;
     private int snapshotStream;
 
-    /**
-     * Whether this chunk continues, on a new connection, a snapshot transfer that had already
-     * begun.
-     */
+    /// Whether this chunk continues, on a new connection, a snapshot transfer that had already
+    /// begun.
     boolean isResumedTransfer(Message.SnapshotChunk chunk) {
       boolean isFirst = chunk.replication() != snapshotStream;
       snapshotStream = chunk.replication();
       return isFirst && chunk.offset() > 0;
     }
 
-    /**
-     * Records the number that identifies a leader's attempt to replicate to this follower. Returns
-     * whether the leader has already started a newer attempt in the same term.
-     */
+    /// Records the number that identifies a leader's attempt to replicate to this follower. Returns
+    /// whether the leader has already started a newer attempt in the same term.
     boolean isSuperseded(long ofTerm, int number) {
       if (ofTerm > term) {
         term = ofTerm;
@@ -114,9 +106,7 @@ public final class MessageCoverageRecorder implements SimulatedNetwork.Observer 
     }
   }
 
-  /**
-   * Whether the node is a candidate in the latest election, and that election has no winner yet.
-   */
+  /// Whether the node is a candidate in the latest election, and that election has no winner yet.
   public boolean isCandidate(int slot) {
     return !candidates.isEmpty()
         && candidates.lastEntry().getValue().contains(slot)

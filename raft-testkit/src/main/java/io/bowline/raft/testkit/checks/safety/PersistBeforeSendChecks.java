@@ -10,18 +10,14 @@ import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 
-/**
- * Checks that terms, votes and entries are durable before a node sends a message that depends on
- * them (durability.md rule O4). Also checks that a node stops sending after a failed write
- * (durability.md rule D-e), and that a leader steps down when its disk stalls or is full.
- */
+/// Checks that terms, votes and entries are durable before a node sends a message that depends on
+/// them (durability.md rule O4). Also checks that a node stops sending after a failed write
+/// (durability.md rule D-e), and that a leader steps down when its disk stalls or is full.
 public final class PersistBeforeSendChecks {
   private static final long MILLI = 1_000_000L;
 
-  /**
-   * Extra time allowed for passing work between a node's executors. Each hand-off takes at most
-   * about twenty times the mean scheduling delay.
-   */
+  /// Extra time allowed for passing work between a node's executors. Each hand-off takes at most
+  /// about twenty times the mean scheduling delay.
   private static final long HAND_OFF_NANOS = 500 * MILLI;
 
   private final Simulation simulation;
@@ -33,10 +29,8 @@ public final class PersistBeforeSendChecks {
   private final long[] electionTimeoutNanos;
   private final SuccessorQuorumTracker successors;
 
-  /**
-   * When each node last sent a message as a leader with a full disk, without evidence that the
-   * other voters could do better.
-   */
+  /// When each node last sent a message as a leader with a full disk, without evidence that the
+  /// other voters could do better.
   private final long[] irreplaceableAt;
 
   PersistBeforeSendChecks(Simulation simulation, ProtocolChecks protocol, int nodes) {
@@ -51,10 +45,8 @@ public final class PersistBeforeSendChecks {
     this.irreplaceableAt = new long[nodes];
   }
 
-  /**
-   * Sets the node's election timeout. A leader must step down once a write has stalled for two of
-   * them.
-   */
+  /// Sets the node's election timeout. A leader must step down once a write has stalled for two of
+  /// them.
   public void electionTimeout(int slot, long nanos) {
     electionTimeoutNanos[slot] = nanos;
     // Add a margin, because the clock may run 5% slow and the leader may notice the stall only at
@@ -67,22 +59,18 @@ public final class PersistBeforeSendChecks {
     awakeSince[slot] = simulation.now();
   }
 
-  /**
-   * Records that the node's clock is stopped until the given time, so it cannot detect timeouts.
-   */
+  /// Records that the node's clock is stopped until the given time, so it cannot detect timeouts.
   public void onClockStopped(int slot, long until) {
     clockRunningSince[slot] = Math.max(clockRunningSince[slot], until);
   }
 
-  /** Records that the node's process is paused until the given time. */
+  /// Records that the node's process is paused until the given time.
   public void paused(int slot, long until) {
     awakeSince[slot] = Math.max(awakeSince[slot], until);
   }
 
-  /**
-   * Checks that a new leader's vote for itself is durable, even if it is the only voter
-   * (durability.md rule O4).
-   */
+  /// Checks that a new leader's vote for itself is durable, even if it is the only voter
+  /// (durability.md rule O4).
   public void checkNewLeader(int slot, long term) {
     Ballot ballot = ballot(slot);
     boolean votedForItself = ballot.isFor(Names.id(slot));
@@ -94,17 +82,17 @@ public final class PersistBeforeSendChecks {
     }
   }
 
-  /** Whether the process has run without a pause since the given time. */
+  /// Whether the process has run without a pause since the given time.
   boolean isAwakeSince(int slot, long time) {
     return awakeSince[slot] < time;
   }
 
-  /** Whether both the process and its clock have run continuously since the given time. */
+  /// Whether both the process and its clock have run continuously since the given time.
   public boolean ranSince(int slot, long time) {
     return isAwakeSince(slot, time) && clockRunningSince[slot] < time;
   }
 
-  /** Whether the node's clock has run continuously since the given time. */
+  /// Whether the node's clock has run continuously since the given time.
   public boolean clockRanSince(int slot, long time) {
     return clockRunningSince[slot] <= Math.max(0, time);
   }
@@ -165,9 +153,7 @@ public final class PersistBeforeSendChecks {
     }
   }
 
-  /**
-   * Checks that the follower's durable log matches the leader's log up to the acknowledged index.
-   */
+  /// Checks that the follower's durable log matches the leader's log up to the acknowledged index.
   private void checkMatchIndex(int from, Message.AppendReply reply) {
     long match = reply.matchIndex();
     if (match == 0 || ballot(from).term() > reply.term()) {
@@ -204,10 +190,8 @@ public final class PersistBeforeSendChecks {
     }
   }
 
-  /**
-   * Checks that a leader with a stalled disk steps down in time. A leader with a full disk still
-   * serves reads, so it must step down only if the other voters can replace it.
-   */
+  /// Checks that a leader with a stalled disk steps down in time. A leader with a full disk still
+  /// serves reads, so it must step down only if the other voters can replace it.
   private void requireWritable(int from, Message message) {
     WriteOrderChecks disk = protocol.node(from).writes();
     if (disk.fullSince() == Long.MAX_VALUE) {

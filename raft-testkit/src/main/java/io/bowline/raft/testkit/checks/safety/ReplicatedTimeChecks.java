@@ -8,31 +8,29 @@ import io.bowline.raft.testkit.engine.Simulation;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks both bounds of replicated time (protocol.md rule 13).
- *
- * <p><b>It never outruns real time.</b> A command is stamped after its request and before it is
- * applied. Two timestamps may thus differ by at most the time from the earlier request to the later
- * application, on the fastest clock.
- *
- * <p><b>A new leader keeps the idle time.</b> A node has appended an entry before it writes it, and
- * has heard a heartbeat of that term no earlier than its delivery. Its first entry as leader must
- * add at least the time between those two, on its own clock. Coalesced heartbeats are not counted.
- */
+/// Checks both bounds of replicated time (protocol.md rule 13).
+///
+/// **It never outruns real time.** A command is stamped after its request and before it is applied.
+/// Two timestamps may thus differ by at most the time from the earlier request to the later
+/// application, on the fastest clock.
+///
+/// **A new leader keeps the idle time.** A node has appended an entry before it writes it, and has
+/// heard a heartbeat of that term no earlier than its delivery. Its first entry as leader must add
+/// at least the time between those two, on its own clock. Coalesced heartbeats are not counted.
 public final class ReplicatedTimeChecks {
   private static final long MILLION = 1_000_000;
 
-  /** Allows for the rounding of clock readings. */
+  /// Allows for the rounding of clock readings.
   private static final long ROUNDING_NANOS = 1_000;
 
   private static final long IDLE_NANOS = 100_000_000L;
 
-  /** One process's observations, as readings of its clock. */
+  /// One process's observations, as readings of its clock.
   private static final class Observations {
-    /** The last log write, or null if there was none since the start or an installed snapshot. */
+    /// The last log write, or null if there was none since the start or an installed snapshot.
     @Nullable Write lastWrite;
 
-    /** The latest sign of each term's leader: a heartbeat that this node sent or answered. */
+    /// The latest sign of each term's leader: a heartbeat that this node sent or answered.
     final TreeMap<Long, Long> leaderSeenAt = new TreeMap<>();
 
     long heartbeatTerm;
@@ -42,7 +40,7 @@ public final class ReplicatedTimeChecks {
 
   private record Write(long term, long timestamp, long at) {}
 
-  /** An applied command, with the simulated time of its request. */
+  /// An applied command, with the simulated time of its request.
   private record Command(long index, long timestamp, long requestedAt) {}
 
   private final Simulation simulation;
@@ -50,7 +48,7 @@ public final class ReplicatedTimeChecks {
   private final SimulatedClock[] clocks;
   private final Observations[] processes;
 
-  /** The command that limits later timestamps the most. */
+  /// The command that limits later timestamps the most.
   private @Nullable Command tightest;
 
   ReplicatedTimeChecks(Simulation simulation, ProtocolChecks protocol, int nodes) {
@@ -64,12 +62,12 @@ public final class ReplicatedTimeChecks {
     }
   }
 
-  /** Sets a machine's clock, before its first process starts. */
+  /// Sets a machine's clock, before its first process starts.
   public void setClock(int slot, SimulatedClock clock) {
     clocks[slot] = clock;
   }
 
-  /** Checks a command when the first node applies it. */
+  /// Checks a command when the first node applies it.
   public void onFirstApplied(long index, long timestamp, long requestedAt) {
     Command earlier = tightest;
     if (earlier != null && timestamp > limit(earlier, simulation.now()) + ROUNDING_NANOS) {
@@ -90,7 +88,7 @@ public final class ReplicatedTimeChecks {
     }
   }
 
-  /** Returns the highest timestamp that is possible at the given simulated time. */
+  /// Returns the highest timestamp that is possible at the given simulated time.
   private long limit(Command earlier, long time) {
     long drift = 0;
     for (SimulatedClock clock : clocks) {
@@ -100,7 +98,7 @@ public final class ReplicatedTimeChecks {
     return earlier.timestamp() + passed + (passed / MILLION + 1) * drift;
   }
 
-  /** Forgets a node's idle time, because it has restarted or installed a snapshot. */
+  /// Forgets a node's idle time, because it has restarted or installed a snapshot.
   void reset(int slot) {
     processes[slot] = new Observations();
   }
@@ -128,7 +126,7 @@ public final class ReplicatedTimeChecks {
     }
   }
 
-  /** Checks a log write if it begins the node's own term. */
+  /// Checks a log write if it begins the node's own term.
   void onAppend(int slot, EntryBatch batch) {
     Observations node = processes[slot];
     Write previous = node.lastWrite;

@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Tracks where each node's log starts and which snapshots the node retains. */
+/// Tracks where each node's log starts and which snapshots the node retains.
 public final class RetainedLogTracker {
   private final long[] compactedIndex;
   private final List<Supplier<List<EntryId>>> snapshots = new ArrayList<>();
@@ -25,14 +25,12 @@ public final class RetainedLogTracker {
     compactedIndex[slot] = index;
   }
 
-  /** Returns the index just before the node's first retained entry. */
+  /// Returns the index just before the node's first retained entry.
   public long compactedIndex(int slot) {
     return compactedIndex[slot];
   }
 
-  /**
-   * Whether the node has a snapshot at the index. A snapshot is durable before it becomes visible.
-   */
+  /// Whether the node has a snapshot at the index. A snapshot is durable before it becomes visible.
   boolean hasSnapshotAt(int slot, long index) {
     return snapshots.get(slot).get().stream().anyMatch(last -> last.index() == index);
   }

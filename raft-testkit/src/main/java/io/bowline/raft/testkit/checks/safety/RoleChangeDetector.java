@@ -3,7 +3,7 @@ package io.bowline.raft.testkit.checks.safety;
 import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.engine.Simulation;
 
-/** Infers each node's role from its messages and reports changes to the run's observer. */
+/// Infers each node's role from its messages and reports changes to the run's observer.
 final class RoleChangeDetector {
   private final Simulation simulation;
   private final String[] roles;
@@ -29,7 +29,7 @@ final class RoleChangeDetector {
     }
   }
 
-  /** Infers the sender's term and role from a message, where possible. */
+  /// Infers the sender's term and role from a message, where possible.
   void sent(int from, Message message) {
     if (message instanceof Message.RequestVote) {
       updateRole(from, "CANDIDATE", message.term());

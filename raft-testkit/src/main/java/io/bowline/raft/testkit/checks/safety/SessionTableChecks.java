@@ -6,15 +6,11 @@ import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks that at each applied index all nodes have the same session table, and that it matches the
- * {@link SessionModel}.
- */
+/// Checks that at each applied index all nodes have the same session table, and that it matches the
+/// [SessionModel].
 final class SessionTableChecks {
-  /**
-   * Number of low bits to ignore when comparing session table hashes. Nodes publish the hash as a
-   * metric, and keep only its top 52 bits so that a double holds it exactly.
-   */
+  /// Number of low bits to ignore when comparing session table hashes. Nodes publish the hash as a
+  /// metric, and keep only its top 52 bits so that a double holds it exactly.
   private static final int DROPPED_BITS = 12;
 
   private final ProtocolChecks protocol;
@@ -29,7 +25,7 @@ final class SessionTableChecks {
     model = held;
   }
 
-  /** Checks the hash of a node's session table at an applied index. */
+  /// Checks the hash of a node's session table at an applied index.
   void checkHash(int slot, long index, long hash) {
     Long known = hashes.putIfAbsent(index, hash);
     if (known != null && known != hash) {

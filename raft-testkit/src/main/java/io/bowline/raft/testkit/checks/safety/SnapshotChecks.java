@@ -12,11 +12,9 @@ import io.bowline.raft.testkit.engine.Marks;
 import java.util.List;
 import java.util.function.Supplier;
 
-/**
- * Checks that a node discards log entries only if they are committed and covered by a durable
- * snapshot or a synced database. The checkers model each log from index 1, so this class fills in a
- * compacted prefix from the committed log.
- */
+/// Checks that a node discards log entries only if they are committed and covered by a durable
+/// snapshot or a synced database. The checkers model each log from index 1, so this class fills in
+/// a compacted prefix from the committed log.
 final class SnapshotChecks {
   private final ProtocolChecks protocol;
   private final SimulatedDisk disk;
@@ -39,17 +37,15 @@ final class SnapshotChecks {
     return syncedPosition;
   }
 
-  /**
-   * Returns a model of the node's log from index 1. Entries that the node has compacted away are
-   * taken from the group's committed log.
-   */
+  /// Returns a model of the node's log from index 1. Entries that the node has compacted away are
+  /// taken from the group's committed log.
   LogTermModel withCompactedPrefix(LogShape found) {
     LogTermModel fullLog = committedPrefix(found.before());
     fullLog.append(found.runs());
     return fullLog;
   }
 
-  /** Returns the committed log up to the entry. Fails if the entry is not committed. */
+  /// Returns the committed log up to the entry. Fails if the entry is not committed.
   LogTermModel committedPrefix(EntryId last) {
     LogTermModel runs = new LogTermModel();
     if (last.index() > 0) {
@@ -64,7 +60,7 @@ final class SnapshotChecks {
     return runs;
   }
 
-  /** Checks after recovery that a snapshot covers the compacted prefix of the log. */
+  /// Checks after recovery that a snapshot covers the compacted prefix of the log.
   void opened(RaftStorage storage) {
     syncedPosition.opened(storage);
     retained = () -> retainedSnapshots(storage);
@@ -74,7 +70,7 @@ final class SnapshotChecks {
     requireNoGap(storage, before);
   }
 
-  /** Returns whether the node's open storage has a snapshot that ends at the index. */
+  /// Returns whether the node's open storage has a snapshot that ends at the index.
   boolean hasSnapshotAt(long index) {
     return retained.get().stream().anyMatch(last -> last.index() == index);
   }
@@ -103,10 +99,8 @@ final class SnapshotChecks {
     return storage.snapshots().kept();
   }
 
-  /**
-   * Compacts the log and checks that it still reaches back to the oldest retained snapshot
-   * (durability.md rule F7).
-   */
+  /// Compacts the log and checks that it still reaches back to the oldest retained snapshot
+  /// (durability.md rule F7).
   void compactAndCheck(RaftStorage storage, long upTo) {
     long before = storage.compactedIndex();
     syncedPosition.checkCompaction(upTo, mayHaveLostSnapshots());
@@ -138,10 +132,8 @@ final class SnapshotChecks {
     requiresFallback = true;
   }
 
-  /**
-   * Checks that installing a snapshot discards the log only if the log lacks the snapshot's last
-   * entry.
-   */
+  /// Checks that installing a snapshot discards the log only if the log lacks the snapshot's last
+  /// entry.
   LogTermModel onInstall(SnapshotMeta snapshot, LogTermModel log, List<SimulatedFile> files) {
     EntryId last = snapshot.last();
     if (log.contains(last.index(), last.term())) {
@@ -155,10 +147,8 @@ final class SnapshotChecks {
     return committedPrefix(last);
   }
 
-  /**
-   * Checks that every finished snapshot file (one that no longer has a temporary name) would
-   * survive a power cut (durability.md rule F7).
-   */
+  /// Checks that every finished snapshot file (one that no longer has a temporary name) would
+  /// survive a power cut (durability.md rule F7).
   private void requireDurable(List<SimulatedFile> files) {
     if (!files.stream().allMatch(file -> file.isOnDisk(0, file.size()))) {
       throw protocol.fail(

@@ -9,24 +9,19 @@ import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Simulation;
 import java.util.function.Predicate;
 
-/**
- * Tracks whether a leader has clear evidence that the other voters could serve without it. Only
- * then must a leader with a full disk step down (protocol.md rule 18).
- */
+/// Tracks whether a leader has clear evidence that the other voters could serve without it. Only
+/// then must a leader with a full disk step down (protocol.md rule 18).
 final class SuccessorQuorumTracker {
   private final Simulation simulation;
   private final ProtocolChecks protocol;
   private final HeartbeatRoundTimes rounds = new HeartbeatRoundTimes();
 
-  /**
-   * The send time of the last heartbeat that a caught-up follower answered, by leader and follower.
-   */
+  /// The send time of the last heartbeat that a caught-up follower answered, by leader and
+  /// follower.
   private final long[][] caughtUpAt;
 
-  /**
-   * The last term in which each node reported a full disk or a lost state. A report counts for the
-   * whole term, because the network can deliver it again.
-   */
+  /// The last term in which each node reported a full disk or a lost state. A report counts for the
+  /// whole term, because the network can deliver it again.
   private final long[] unableInTerm;
 
   SuccessorQuorumTracker(Simulation simulation, ProtocolChecks protocol, int nodes) {
@@ -36,7 +31,7 @@ final class SuccessorQuorumTracker {
     this.unableInTerm = new long[nodes];
   }
 
-  /** Records a heartbeat of a leader whose disk is full. */
+  /// Records a heartbeat of a leader whose disk is full.
   void sent(Message.Heartbeat beat) {
     rounds.sent(beat, simulation.now());
   }
@@ -51,7 +46,7 @@ final class SuccessorQuorumTracker {
     }
   }
 
-  /** Whether a quorum without the leader has answered heartbeats sent after the given time. */
+  /// Whether a quorum without the leader has answered heartbeats sent after the given time.
   boolean othersCanServe(int leader, long term, long since) {
     Predicate<Member> canServe =
         member -> {

@@ -7,33 +7,26 @@ import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks one node's metadata snapshots against what its database has synced (durability.md rule
- * F8).
- *
- * <ul>
- *   <li>{@code SYNCED_FIRST}: a metadata snapshot is published only after a sync that covers it.
- *   <li>{@code COMPACTED_IS_DURABLE}: each compacted entry is in a full snapshot or in the synced
- *       database.
- *   <li>{@code REPLACEMENT_FIRST}: a corrupt database is discarded only after a full snapshot that
- *       the log reaches is on disk, and the restore marker is set (durability.md rule P8).
- * </ul>
- */
+/// Checks one node's metadata snapshots against what its database has synced (durability.md rule
+/// F8).
+///
+/// - `SYNCED_FIRST`: a metadata snapshot is published only after a sync that covers it.
+/// - `COMPACTED_IS_DURABLE`: each compacted entry is in a full snapshot or in the synced database.
+/// - `REPLACEMENT_FIRST`: a corrupt database is discarded only after a full snapshot that the log
+///   reaches is on disk, and the restore marker is set (durability.md rule P8).
 public final class SyncedPositionChecks {
   private final ProtocolChecks protocol;
   private final int slot;
   private @Nullable SnapshotFiles files;
 
-  /** The index up to which the current database is known to be durable. */
+  /// The index up to which the current database is known to be durable.
   private long synced;
 
-  /** The highest index that any database of this node has synced. */
+  /// The highest index that any database of this node has synced.
   private long highestSynced;
 
-  /**
-   * The end of the compacted prefix whose state a fault may have destroyed. A renewed directory
-   * counts as intact again, but it keeps that gap until a leader sends it a snapshot.
-   */
+  /// The end of the compacted prefix whose state a fault may have destroyed. A renewed directory
+  /// counts as intact again, but it keeps that gap until a leader sends it a snapshot.
   private long excusedUpTo;
 
   SyncedPositionChecks(ProtocolChecks protocol, int slot) {
@@ -46,14 +39,14 @@ public final class SyncedPositionChecks {
     excusedUpTo = Math.min(excusedUpTo, storage.log().before().index());
   }
 
-  /** Records that the database has become durable up to the index, which may be lower. */
+  /// Records that the database has become durable up to the index, which may be lower.
   public void onDurable(long index) {
     requireSyncedFirst();
     synced = index;
     highestSynced = Math.max(highestSynced, index);
   }
 
-  /** Called just before the node discards its corrupt database. */
+  /// Called just before the node discards its corrupt database.
   public void checkRecreate() {
     protocol.marks().hit(SnapshotCoverage.DATABASE_RECREATED);
     List<EntryId> full = files == null ? List.of() : files.keptFull();
@@ -73,7 +66,7 @@ public final class SyncedPositionChecks {
     synced = 0;
   }
 
-  /** Returns the highest index that the node could rebuild its state at after a power cut. */
+  /// Returns the highest index that the node could rebuild its state at after a power cut.
   private long durableStateIndex() {
     List<EntryId> full = files == null ? List.of() : files.keptFull();
     return Math.max(synced, full.isEmpty() ? 0 : full.getFirst().index());

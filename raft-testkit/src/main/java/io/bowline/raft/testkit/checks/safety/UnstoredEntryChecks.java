@@ -3,30 +3,25 @@ package io.bowline.raft.testkit.checks.safety;
 import io.bowline.raft.testkit.checks.coverage.ReplicationCoverage;
 import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
 
-/**
- * Checks one node against durability.md rule O5. A leader may apply the entries that it has
- * committed before its own log has stored them. It must wait for the log at a membership entry, and
- * if its database cannot hold writes. A follower always waits.
- *
- * <ul>
- *   <li>{@code APPLIED_IS_DURABLE}: the node has waited wherever it must.
- *   <li>{@code LOG_FIRST}: no published snapshot, database write or sync contains an unstored
- *       entry.
- *   <li>{@code HINTS_ARE_DURABLE}, in {@link StorageChecks}: neither does a stored commit index.
- * </ul>
- */
+/// Checks one node against durability.md rule O5. A leader may apply the entries that it has
+/// committed before its own log has stored them. It must wait for the log at a membership entry,
+/// and if its database cannot hold writes. A follower always waits.
+///
+/// - `APPLIED_IS_DURABLE`: the node has waited wherever it must.
+/// - `LOG_FIRST`: no published snapshot, database write or sync contains an unstored entry.
+/// - `HINTS_ARE_DURABLE`, in [StorageChecks]: neither does a stored commit index.
 public final class UnstoredEntryChecks {
   private final ProtocolChecks protocol;
   private final int slot;
 
   private boolean isLeading;
 
-  /** The highest index that the running process has committed as the leader. */
+  /// The highest index that the running process has committed as the leader.
   private long leaderCommitIndex;
 
   private boolean acceptsUnstored = true;
 
-  /** The last command that the running process has answered before storing it, or 0. */
+  /// The last command that the running process has answered before storing it, or 0.
   private long earlyReplyIndex;
 
   UnstoredEntryChecks(ProtocolChecks protocol, int slot) {
@@ -34,7 +29,7 @@ public final class UnstoredEntryChecks {
     this.slot = slot;
   }
 
-  /** Resets the state after a new process has recovered the log. */
+  /// Resets the state after a new process has recovered the log.
   void opened() {
     protocol
         .marks()
@@ -48,7 +43,7 @@ public final class UnstoredEntryChecks {
     isLeading = leading;
   }
 
-  /** Records whether the state is on the heap, or in a database that can hold writes. */
+  /// Records whether the state is on the heap, or in a database that can hold writes.
   public void setAcceptsUnstored(boolean accepts) {
     acceptsUnstored = accepts;
   }
@@ -57,7 +52,7 @@ public final class UnstoredEntryChecks {
     leaderCommitIndex = isLeading ? index : leaderCommitIndex;
   }
 
-  /** Records that the node is the first to apply a client's command. */
+  /// Records that the node is the first to apply a client's command.
   public void onReplied(long index) {
     if (!isStored(index)) {
       protocol.marks().hit(ReplicationCoverage.REPLIED_BEFORE_STORED);
@@ -65,7 +60,7 @@ public final class UnstoredEntryChecks {
     }
   }
 
-  /** Returns the last entry that the node must have stored before it applies up to the index. */
+  /// Returns the last entry that the node must have stored before it applies up to the index.
   long requiredIndex(long applied) {
     if (!acceptsUnstored || applied > leaderCommitIndex) {
       return applied;
@@ -77,16 +72,14 @@ public final class UnstoredEntryChecks {
     return required;
   }
 
-  /**
-   * Whether the durable log or a snapshot has the committed entry, or a fault may have hit them.
-   */
+  /// Whether the durable log or a snapshot has the committed entry, or a fault may have hit them.
   public boolean isStored(long index) {
     return protocol.node(slot).durable().log().termAt(index) == protocol.committed().termAt(index)
         || protocol.isCorrupted(slot)
         || protocol.retainedLogs().hasSnapshotAt(slot, index);
   }
 
-  /** Checks an action that can make the effects of the entries up to the index durable. */
+  /// Checks an action that can make the effects of the entries up to the index durable.
   public void requireStored(long index, String action) {
     if (!isStored(index)) {
       throw protocol.fail(

@@ -15,22 +15,18 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks that each replica's vote counts for at most one candidate per term, and that every leader
- * was elected by a quorum. A vote counts when it reaches a node that is a candidate in that term,
- * and only if the candidate's membership lists the voter with the ID of its current data directory
- * (identity.md rule 13).
- */
+/// Checks that each replica's vote counts for at most one candidate per term, and that every leader
+/// was elected by a quorum. A vote counts when it reaches a node that is a candidate in that term,
+/// and only if the candidate's membership lists the voter with the ID of its current data directory
+/// (identity.md rule 13).
 public final class VoteTally {
-  /** The votes of one term. */
+  /// The votes of one term.
   private static final class TermVotes {
-    /**
-     * The data directory ID (incarnation) of the replica that granted the vote, by voter and
-     * candidate.
-     */
+    /// The data directory ID (incarnation) of the replica that granted the vote, by voter and
+    /// candidate.
     final @Nullable Incarnation[][] sent;
 
-    /** Whether the vote counts, by voter and candidate. */
+    /// Whether the vote counts, by voter and candidate.
     final boolean[][] counted;
 
     TermVotes(int nodes) {
@@ -44,7 +40,7 @@ public final class VoteTally {
   private final int nodes;
   private final TreeMap<Long, TermVotes> terms = new TreeMap<>();
 
-  /** The newest term in which each node has asked for votes. */
+  /// The newest term in which each node has asked for votes.
   private final long[] campaignTerm;
 
   VoteTally(Simulation simulation, ProtocolChecks protocol, int nodes) {
@@ -58,16 +54,14 @@ public final class VoteTally {
     return terms.computeIfAbsent(number, _ -> new TermVotes(nodes));
   }
 
-  /**
-   * Records that a node has started an election in term {@code number}, and counts its vote for
-   * itself. That vote is durable before the node requests any others.
-   */
+  /// Records that a node has started an election in term `number`, and counts its vote for itself.
+  /// That vote is durable before the node requests any others.
   public void onCampaign(int candidate, long number) {
     campaignTerm[candidate] = number;
     countVote(candidate, candidate, number, protocol.node(candidate).incarnation());
   }
 
-  /** Whether the node is the only voter in its membership, and so wins without requesting votes. */
+  /// Whether the node is the only voter in its membership, and so wins without requesting votes.
   boolean isSoleVoter(int slot) {
     Membership effective = protocol.node(slot).effectiveMembership();
     Peer own = protocol.bootstrap().replica(slot);
@@ -80,7 +74,7 @@ public final class VoteTally {
     term(number).sent[voter][candidate] = protocol.node(voter).incarnation();
   }
 
-  /** Records that a granted vote has reached the candidate. */
+  /// Records that a granted vote has reached the candidate.
   public void onVoteReceived(int voter, int candidate, long number) {
     Incarnation incarnation = term(number).sent[voter][candidate];
     if (campaignTerm[candidate] == number && incarnation != null) {
@@ -112,10 +106,8 @@ public final class VoteTally {
     }
   }
 
-  /**
-   * Whether the candidate's membership lists the voter with this data directory ID. Deliberately
-   * avoids the production code's membership lookup, so that a bug there cannot hide itself.
-   */
+  /// Whether the candidate's membership lists the voter with this data directory ID. Deliberately
+  /// avoids the production code's membership lookup, so that a bug there cannot hide itself.
   private boolean isMember(int voter, int candidate, @Nullable Incarnation incarnation) {
     Membership effective = protocol.node(candidate).effectiveMembership();
     // The candidate has no membership before bootstrap. Voting that early is a violation, but a
@@ -128,10 +120,8 @@ public final class VoteTally {
         .anyMatch(member -> incarnation != null && incarnation.equals(member.incarnation()));
   }
 
-  /**
-   * Checks that the leader has a majority of votes, in both voter sets if the configuration is
-   * joint.
-   */
+  /// Checks that the leader has a majority of votes, in both voter sets if the configuration is
+  /// joint.
   public void requireQuorum(int slot, long number) {
     if (isSoleVoter(slot)) {
       onCampaign(slot, number);

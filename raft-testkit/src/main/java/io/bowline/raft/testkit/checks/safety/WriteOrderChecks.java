@@ -14,15 +14,11 @@ import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
 import java.util.List;
 
-/**
- * Checks that a node has one storage write in progress at a time. Each write must complete exactly
- * once, use no extra fsyncs, and leave its buffers unmodified until it completes.
- */
+/// Checks that a node has one storage write in progress at a time. Each write must complete exactly
+/// once, use no extra fsyncs, and leave its buffers unmodified until it completes.
 public final class WriteOrderChecks {
-  /**
-   * Only one machine in this many checks that buffers stay unmodified during a write, because the
-   * check hashes every write and is slow.
-   */
+  /// Only one machine in this many checks that buffers stay unmodified during a write, because the
+  /// check hashes every write and is slow.
   private static final int HASH_ONE_IN = 16;
 
   private final Simulation simulation;
@@ -53,12 +49,12 @@ public final class WriteOrderChecks {
     this.hashesBuffers = simulation.random("hashed buffers " + slot).nextInt(HASH_ONE_IN) == 0;
   }
 
-  /** Whether a write has not completed. */
+  /// Whether a write has not completed.
   public boolean isBusy() {
     return busy;
   }
 
-  /** Returns when the current write began, or {@link Long#MAX_VALUE} if there is none. */
+  /// Returns when the current write began, or [Long#MAX_VALUE] if there is none.
   public long busySince() {
     return busy ? busySince : Long.MAX_VALUE;
   }
@@ -73,7 +69,7 @@ public final class WriteOrderChecks {
     waitsForSpace = false;
   }
 
-  /** Wraps the listener to record when the disk has no space for another segment. */
+  /// Wraps the listener to record when the disk has no space for another segment.
   RaftStorage.DiskSpaceListener observeFreeSpace(RaftStorage.DiskSpaceListener listener) {
     return shortage -> {
       if (shortage == null && fullSince != Long.MAX_VALUE) {
@@ -84,33 +80,29 @@ public final class WriteOrderChecks {
     };
   }
 
-  /**
-   * Returns when the node learned that its disk is full, or {@link Long#MAX_VALUE} if there is free
-   * space.
-   */
+  /// Returns when the node learned that its disk is full, or [Long#MAX_VALUE] if there is free
+  /// space.
   public long fullSince() {
     return fullSince;
   }
 
-  /** Returns when the node last learned that its full disk has space again, or 0. */
+  /// Returns when the node last learned that its full disk has space again, or 0.
   long spaceFreedAt() {
     return spaceFreedAt;
   }
 
-  /** Starts the write and records whether it must wait for disk space. */
+  /// Starts the write and records whether it must wait for disk space.
   void runAndDetectFullDisk(Runnable write) {
     long before = disk.counts().diskFullErrors;
     write.run();
     waitsForSpace = busy && disk.counts().diskFullErrors > before;
   }
 
-  /**
-   * Records the start of a write.
-   *
-   * @param done receives the result after the checks pass
-   * @param batches the entries to write; empty for a term-and-vote write
-   * @return the completion to pass to the storage
-   */
+  /// Records the start of a write.
+  ///
+  /// @param done receives the result after the checks pass
+  /// @param batches the entries to write; empty for a term-and-vote write
+  /// @return the completion to pass to the storage
   Completion beginWrite(Completion done, List<EntryBatch> batches, Mark ifFailed) {
     if (busy) {
       throw fail("WRITES_IN_ORDER", "a write started before the previous one completed");

@@ -15,22 +15,18 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks {@code CORRUPTION_HEALS}: after the last fault, hosts that scrub and rebuild return to
- * intact disks and a complete group without an operator.
- */
+/// Checks `CORRUPTION_HEALS`: after the last fault, hosts that scrub and rebuild return to intact
+/// disks and a complete group without an operator.
 public final class HealingChecks {
   private static final long SECOND = 1_000_000_000L;
 
-  /** Allows for several replacement attempts of 15 s each, and the backoffs between them. */
+  /// Allows for several replacement attempts of 15 s each, and the backoffs between them.
   private static final long HEALING_NANOS = 120 * SECOND;
 
-  /**
-   * After this time an operator helps, as docs/operations/damaged-log.md says. The clients stop
-   * writing, because a replica that is slower than the load would never catch up. A few small
-   * entries follow instead, because a segment with overwritten entries can be dropped only after
-   * the log has grown past them again.
-   */
+  /// After this time an operator helps, as docs/operations/damaged-log.md says. The clients stop
+  /// writing, because a replica that is slower than the load would never catch up. A few small
+  /// entries follow instead, because a segment with overwritten entries can be dropped only after
+  /// the log has grown past them again.
   private static final long UNAIDED_NANOS = 40 * SECOND;
 
   private static final int WRITES_AT_ONCE = 16;
@@ -43,7 +39,7 @@ public final class HealingChecks {
     this.simulation = cluster.simulation();
   }
 
-  /** Runs the cluster until every disk is intact and every lost replica has been replaced. */
+  /// Runs the cluster until every disk is intact and every lost replica has been replaced.
   public void awaitHealed() {
     long deadline = simulation.now() + HEALING_NANOS;
     long writesEnd = simulation.now() + UNAIDED_NANOS;
@@ -82,7 +78,7 @@ public final class HealingChecks {
     }
   }
 
-  /** Corrupts every host at once, so that each must repair its files from memory. */
+  /// Corrupts every host at once, so that each must repair its files from memory.
   public void corruptAllAndAwaitRepair(Prng random) {
     // A replica halts if an entry that it has yet to apply is corrupt. A settled cluster has
     // applied all commands, but not always the other entries.
@@ -114,7 +110,7 @@ public final class HealingChecks {
         .allMatch(status -> status != null && status.lastApplied() >= committed);
   }
 
-  /** Cuts all power. The repairs were complete and durable if no start finds corruption. */
+  /// Cuts all power. The repairs were complete and durable if no start finds corruption.
   public void restartAll() {
     cluster.nodes().forEach(node -> node.powerCut(0, 0));
     cluster.nodes().forEach(SimulatedNode::start);

@@ -10,22 +10,20 @@ import io.bowline.raft.testkit.cluster.settings.NodeSettings;
 import java.util.List;
 import java.util.Locale;
 
-/**
- * The time within which a healed cluster must serve calls and become idle (protocol.md rules 7,
- * 10). It is derived from the run's settings, because a generous fixed timeout would hide slow
- * recovery. It covers elections, pending calls, pauses, and catching up at one batch per round
- * trip.
- *
- * @param electionNanos the largest election timeout
- * @param callNanos the largest call timeout
- * @param pauseNanos time until all paused processes and stopped clocks resume
- * @param bytes total size of all calls, or of the leaders' appends if that is larger
- * @param batchBytes the smallest batch size
- * @param roundTripNanos three fsyncs plus 10 ms per node
- * @param applyNanos the longest time to apply a batch
- * @param sessionNanos time until an abandoned session can be evicted, or 0 if clients cannot have
- *     reached the session limit
- */
+/// The time within which a healed cluster must serve calls and become idle (protocol.md rules 7,
+/// 10). It is derived from the run's settings, because a generous fixed timeout would hide slow
+/// recovery. It covers elections, pending calls, pauses, and catching up at one batch per round
+/// trip.
+///
+/// @param electionNanos the largest election timeout
+/// @param callNanos the largest call timeout
+/// @param pauseNanos time until all paused processes and stopped clocks resume
+/// @param bytes total size of all calls, or of the leaders' appends if that is larger
+/// @param batchBytes the smallest batch size
+/// @param roundTripNanos three fsyncs plus 10 ms per node
+/// @param applyNanos the longest time to apply a batch
+/// @param sessionNanos time until an abandoned session can be evicted, or 0 if clients cannot have
+///   reached the session limit
 public record LivenessBound(
     long electionNanos,
     long callNanos,
@@ -35,13 +33,11 @@ public record LivenessBound(
     long roundTripNanos,
     long applyNanos,
     long sessionNanos) {
-  /**
-   * Time after which an abandoned client session can be evicted: one idle minute, plus 5% for clock
-   * drift.
-   */
+  /// Time after which an abandoned client session can be evicted: one idle minute, plus 5% for
+  /// clock drift.
   private static final long SESSION_EVICTION_NANOS = 63_000_000_000L;
 
-  /** A client process opens one session, and a second if it loses the first. */
+  /// A client process opens one session, and a second if it loses the first.
   private static final int SESSIONS_PER_PROCESS = 2;
 
   private static final long LOCAL_CALL_TIMEOUT_NANOS = 5_000_000_000L;
@@ -86,7 +82,7 @@ public record LivenessBound(
         + (bytes / batchBytes + 100) * (roundTripNanos + applyNanos);
   }
 
-  /** Builds the failure message for a missed deadline, including each node's progress. */
+  /// Builds the failure message for a missed deadline, including each node's progress.
   public String failureMessage(String what, Cluster cluster, List<Integer> healed) {
     StringBuilder text = new StringBuilder();
     text.append("does not ").append(what).append(" within ").append(this).append("; healed nodes");

@@ -1,8 +1,6 @@
-/**
- * Checks a cluster at the end of a run, after its faults have healed.
- *
- * <p>Internal to the testkit; may change in any release.
- */
+/// Checks a cluster at the end of a run, after its faults have healed.
+///
+/// Internal to the testkit; may change in any release.
 @NullMarked
 package io.bowline.raft.testkit.cluster.healed;
 

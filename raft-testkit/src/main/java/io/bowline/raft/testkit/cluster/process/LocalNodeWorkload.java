@@ -20,10 +20,8 @@ import io.bowline.raft.testkit.workload.ForeignCode;
 import io.bowline.raft.testkit.workload.SerialCodec;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * A workload that calls its local node directly. It uses no sessions or retries, so the checks see
- * each outcome exactly as the node reports it.
- */
+/// A workload that calls its local node directly. It uses no sessions or retries, so the checks see
+/// each outcome exactly as the node reports it.
 public final class LocalNodeWorkload<C, R> {
   private static final long STATE_HASH_INTERVAL_NANOS = 4_000_000_000L;
 
@@ -60,7 +58,7 @@ public final class LocalNodeWorkload<C, R> {
     this.watchRandom = random.split("watches");
   }
 
-  /** Starts making calls at random intervals. A mean of 0 disables the workload. */
+  /// Starts making calls at random intervals. A mean of 0 disables the workload.
   public void begin(long meanNanos) {
     if (meanNanos > 0) {
       scheduleCall(meanNanos);
@@ -70,7 +68,7 @@ public final class LocalNodeWorkload<C, R> {
     }
   }
 
-  /** Hashes the state at the same instants as the other nodes, as {@code doctor} does. */
+  /// Hashes the state at the same instants as the other nodes, as `doctor` does.
   private void scheduleStateHash() {
     after(
         STATE_HASH_INTERVAL_NANOS - simulation.now() % STATE_HASH_INTERVAL_NANOS,
@@ -97,7 +95,7 @@ public final class LocalNodeWorkload<C, R> {
     return pendingCallsWithTimers;
   }
 
-  /** Stops making calls because the node is closing. */
+  /// Stops making calls because the node is closing.
   public void end() {
     ended = true;
   }
@@ -114,7 +112,7 @@ public final class LocalNodeWorkload<C, R> {
         });
   }
 
-  /** Schedules an action in this process, to be skipped if the workload has ended by then. */
+  /// Schedules an action in this process, to be skipped if the workload has ended by then.
   private void after(long nanos, Runnable action) {
     simulation.at(
         simulation.now() + nanos,
@@ -128,7 +126,7 @@ public final class LocalNodeWorkload<C, R> {
         });
   }
 
-  /** Proposes {@code count} commands at once, each padded by {@code paddingBytes} bytes. */
+  /// Proposes `count` commands at once, each padded by `paddingBytes` bytes.
   public void write(int count, int paddingBytes) {
     after(0, () -> simulation.run(() -> submitPadded(count, paddingBytes)));
   }
@@ -143,7 +141,7 @@ public final class LocalNodeWorkload<C, R> {
     commands.pad(0);
   }
 
-  /** Like {@link #write}, and then requests a snapshot. */
+  /// Like [#write], and then requests a snapshot.
   public void writeAndSnapshot(int count, int paddingBytes) {
     after(
         0,
@@ -155,10 +153,8 @@ public final class LocalNodeWorkload<C, R> {
             }));
   }
 
-  /**
-   * Asks the node to report when voters have applied the latest command, or an entry that does not
-   * exist yet.
-   */
+  /// Asks the node to report when voters have applied the latest command, or an entry that does not
+  /// exist yet.
   private void watch() {
     if (life.isDead() || !node.isLeader()) {
       return;
@@ -176,7 +172,7 @@ public final class LocalNodeWorkload<C, R> {
             });
   }
 
-  /** Schedules an immediate read in the given mode. */
+  /// Schedules an immediate read in the given mode.
   public void read(ReadMode mode) {
     after(1, () -> simulation.run(() -> submit(history.invoked(slot, mode, random))));
   }

@@ -26,24 +26,20 @@ import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Wraps a state machine that persists its own state, and checks what it recovers after a restart.
- *
- * <p>Such a state machine must store the node's bookkeeping records in the same transaction as the
- * commands. This wrapper adds a checkpoint record, hidden from the node, to each transaction. It
- * holds the index of the last command and a checksum of all other records, so after a restart it
- * shows which records and which state must be present.
- */
+/// Wraps a state machine that persists its own state, and checks what it recovers after a restart.
+///
+/// Such a state machine must store the node's bookkeeping records in the same transaction as the
+/// commands. This wrapper adds a checkpoint record, hidden from the node, to each transaction. It
+/// holds the index of the last command and a checksum of all other records, so after a restart it
+/// shows which records and which state must be present.
 class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C, R>
     implements DurableState {
   private static final byte[] CHECKPOINT_KEY =
       "testkit.checkpoint".getBytes(StandardCharsets.US_ASCII);
   private static final int CHECKPOINT_BYTES = 3 * Long.BYTES;
 
-  /**
-   * Stored in place of the last applied index from the start of a restore until the next batch,
-   * because the node does not rely on the state during that time.
-   */
+  /// Stored in place of the last applied index from the start of a restore until the next batch,
+  /// because the node does not rely on the state during that time.
   private static final long RESTORING = -1;
 
   private final ServiceRunContext<C, R> service;
@@ -51,10 +47,8 @@ class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C, R>
   private final Replica<C, R> replica;
   private final DurableState state;
 
-  /**
-   * The checksum of each record that the state machine should currently have stored, by key.
-   * Invariant: they add up to {@link #checksum}.
-   */
+  /// The checksum of each record that the state machine should currently have stored, by key.
+  /// Invariant: they add up to [#checksum].
   private final Map<byte[], Long> records = new TreeMap<>(Arrays::compare);
 
   private long checksum;
@@ -92,9 +86,7 @@ class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C, R>
     super.restore(from);
   }
 
-  /**
-   * Records that the node relies on the state again, although no batch has followed the restore.
-   */
+  /// Records that the node relies on the state again, although no batch has followed the restore.
   void onRestoreConfirmed() {
     restoring = false;
     service.restoreConfirmed(slot);
@@ -135,7 +127,7 @@ class ObservedDurableStateMachine<C, R> extends ObservedSnapshotMachine<C, R>
     return state.needsReopening(error);
   }
 
-  /** The next {@link #stored} checks the reopened database like a restarted one. */
+  /// The next [#stored] checks the reopened database like a restarted one.
   @Override
   public void reopenDatabase() throws Exception {
     queries.onRestore();

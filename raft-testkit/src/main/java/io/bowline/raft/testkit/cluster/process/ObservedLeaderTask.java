@@ -13,7 +13,7 @@ import io.bowline.raft.testkit.engine.ProcessLifetime;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 
-/** Wraps a leader task in one simulated process, and checks when the node starts and closes it. */
+/// Wraps a leader task in one simulated process, and checks when the node starts and closes it.
 public final class ObservedLeaderTask<C, R> implements LeaderTask<C, R> {
   private static final Class<?> THREADED = LeaderTask.onThread("unused", _ -> {}).getClass();
 
@@ -24,7 +24,7 @@ public final class ObservedLeaderTask<C, R> implements LeaderTask<C, R> {
   private long lastToken;
   private boolean running;
 
-  /** Whether the latest run has reported a failure, so that it may start again in its term. */
+  /// Whether the latest run has reported a failure, so that it may start again in its term.
   private boolean failed;
 
   public ObservedLeaderTask(
@@ -38,7 +38,7 @@ public final class ObservedLeaderTask<C, R> implements LeaderTask<C, R> {
     this.life = life;
   }
 
-  /** Throws if the task needs a thread, which would make runs impossible to repeat. */
+  /// Throws if the task needs a thread, which would make runs impossible to repeat.
   public static void requireSimulatable(LeaderTask<?, ?> task) {
     if (THREADED.isInstance(task)) {
       throw new IllegalArgumentException(
@@ -47,7 +47,7 @@ public final class ObservedLeaderTask<C, R> implements LeaderTask<C, R> {
     }
   }
 
-  /** Whether a run has started and is not closed. */
+  /// Whether a run has started and is not closed.
   public boolean isRunning() {
     return running;
   }

@@ -21,10 +21,8 @@ import java.io.OutputStream;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Wraps a state machine that supports snapshots, so that the simulator can check it. Each snapshot
- * is prefixed with its index and a hash of the state, which the restored state must match.
- */
+/// Wraps a state machine that supports snapshots, so that the simulator can check it. Each snapshot
+/// is prefixed with its index and a hash of the state, which the restored state must match.
 class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implements Snapshottable {
   private final ServiceRunContext<C, R> service;
   private final int slot;
@@ -106,7 +104,7 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
     }
   }
 
-  /** A snapshot with the index and state hash at which it was taken. */
+  /// A snapshot with the index and state hash at which it was taken.
   private final class HashedSnapshot implements StateSnapshot {
     private final StateSnapshot snapshot;
     private final long index;

@@ -26,16 +26,14 @@ import java.util.concurrent.Callable;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Wraps a state machine that can sync, and reports up to which index its database is durable.
- *
- * <p>A database may flush any write, so each one is checked against the durable log (durability.md
- * rule O5). The node must allow only the writes of stored entries, and the database must make
- * exactly those. Crashes alone would find a mistake too rarely.
- */
+/// Wraps a state machine that can sync, and reports up to which index its database is durable.
+///
+/// A database may flush any write, so each one is checked against the durable log (durability.md
+/// rule O5). The node must allow only the writes of stored entries, and the database must make
+/// exactly those. Crashes alone would find a mistake too rarely.
 final class ObservedSyncableStateMachine<C, R> extends ObservedDurableStateMachine<C, R>
     implements SyncableState {
-  /** The key of the node's position record (docs/design/formats.md). */
+  /// The key of the node's position record (docs/design/formats.md).
   private static final byte[] POSITION_KEY = {0};
 
   private static final int POSITION_INDEX_AT = 2;
@@ -47,18 +45,18 @@ final class ObservedSyncableStateMachine<C, R> extends ObservedDurableStateMachi
   private final @Nullable StorageChecks checks;
   private final boolean canRollBack;
 
-  /** The index in the latest position record; 0 while that marks the state as invalid. */
+  /// The index in the latest position record; 0 while that marks the state as invalid.
   private long position;
 
-  /** The database must hold the batches that end after this index. */
+  /// The database must hold the batches that end after this index.
   private long holdIndex = Long.MAX_VALUE;
 
-  /** Numbers the sync tasks and the restores, which must take effect in this order. */
+  /// Numbers the sync tasks and the restores, which must take effect in this order.
   private long lastBegun;
 
   private long lastRun;
 
-  /** The latest task that belongs to a snapshot, for which the node also estimates the size. */
+  /// The latest task that belongs to a snapshot, for which the node also estimates the size.
   private long snapshotTask;
 
   ObservedSyncableStateMachine(
@@ -131,7 +129,7 @@ final class ObservedSyncableStateMachine<C, R> extends ObservedDurableStateMachi
     }
   }
 
-  /** Returns the position without the held batches, or empty if the database is damaged. */
+  /// Returns the position without the held batches, or empty if the database is damaged.
   private OptionalLong writtenPosition() throws Exception {
     try {
       return OptionalLong.of(positionIn(state.stored(), 0));
@@ -219,7 +217,7 @@ final class ObservedSyncableStateMachine<C, R> extends ObservedDurableStateMachi
     };
   }
 
-  /** Checks that a sync covers the batches that were held when it began. */
+  /// Checks that a sync covers the batches that were held when it began.
   private void requireWritten(long index) throws Exception {
     if (index > holdIndex) {
       throw simulation.failure(

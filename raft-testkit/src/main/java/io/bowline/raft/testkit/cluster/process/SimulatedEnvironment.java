@@ -18,11 +18,9 @@ import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
-/**
- * The runtime environment of one simulated process: a drifting clock, timers that fire slightly
- * late, and an executor for each stage of a node's work, such as writing the log or applying
- * entries.
- */
+/// The runtime environment of one simulated process: a drifting clock, timers that fire slightly
+/// late, and an executor for each stage of a node's work, such as writing the log or applying
+/// entries.
 public final class SimulatedEnvironment implements NodeEnvironment {
   private static final long READ_DELAY_NANOS = 100_000_000L;
 
@@ -39,10 +37,8 @@ public final class SimulatedEnvironment implements NodeEnvironment {
   private LongSupplier blockingDelayNanos = () -> 0;
   private final Map<Stage, StageExecutor> stages = new EnumMap<>(Stage.class);
 
-  /**
-   * Creates an environment in which each executor has one simulated thread and no faults are
-   * injected into callbacks.
-   */
+  /// Creates an environment in which each executor has one simulated thread and no faults are
+  /// injected into callbacks.
   public SimulatedEnvironment(
       Simulation simulation,
       ProcessLifetime life,
@@ -63,12 +59,10 @@ public final class SimulatedEnvironment implements NodeEnvironment {
         new ForeignCode(simulation));
   }
 
-  /**
-   * Creates the environment of a process.
-   *
-   * @param threads the number of simulated threads per stage
-   * @param userCode injects faults into the callback executor
-   */
+  /// Creates the environment of a process.
+  ///
+  /// @param threads the number of simulated threads per stage
+  /// @param userCode injects faults into the callback executor
   public SimulatedEnvironment(
       Simulation simulation,
       ProcessLifetime life,
@@ -128,12 +122,12 @@ public final class SimulatedEnvironment implements NodeEnvironment {
     return timer::end;
   }
 
-  /** Sets the source of the time after which each task of {@link #startBlocking} runs. */
+  /// Sets the source of the time after which each task of [#startBlocking] runs.
   public void setBlockingDelay(LongSupplier nanos) {
     blockingDelayNanos = nanos;
   }
 
-  /** Ignores an interrupt, because it cannot recall a request that is on its way. */
+  /// Ignores an interrupt, because it cannot recall a request that is on its way.
   @Override
   public Runnable startBlocking(String name, Runnable task) {
     simulation.at(
@@ -147,12 +141,12 @@ public final class SimulatedEnvironment implements NodeEnvironment {
     return () -> {};
   }
 
-  /** Returns the number of timers that have neither fired nor been cancelled. */
+  /// Returns the number of timers that have neither fired nor been cancelled.
   public int timers() {
     return timers;
   }
 
-  /** Returns the number of pending tasks on all of the process's executors. */
+  /// Returns the number of pending tasks on all of the process's executors.
   public int tasks() {
     int all = spare.waiting();
     for (StageExecutor stage : stages.values()) {
@@ -161,12 +155,12 @@ public final class SimulatedEnvironment implements NodeEnvironment {
     return all;
   }
 
-  /** Unblocks all tasks that a fault has blocked. */
+  /// Unblocks all tasks that a fault has blocked.
   public void unblockTasks() {
     stages.values().forEach(StageExecutor::release);
   }
 
-  /** Returns whether a task is, or is about to be, blocked in user code or slow I/O. */
+  /// Returns whether a task is, or is about to be, blocked in user code or slow I/O.
   public boolean hasBlockedTask() {
     return stage(Stage.APPLY).stands()
         || stage(Stage.CALLBACK).stands()
@@ -174,7 +168,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
         || stage(Stage.STATE).stands();
   }
 
-  /** Returns the length of the longest task queue among the process's executors. */
+  /// Returns the length of the longest task queue among the process's executors.
   public int maxQueueLength() {
     int max = 0;
     for (StageExecutor stage : stages.values()) {
@@ -188,19 +182,15 @@ public final class SimulatedEnvironment implements NodeEnvironment {
     return stage == Stage.CALLBACK ? callbacks : stage(stage);
   }
 
-  /**
-   * Returns the executor that runs callbacks when the regular callback executor is blocked or
-   * rejects a task.
-   */
+  /// Returns the executor that runs callbacks when the regular callback executor is blocked or
+  /// rejects a task.
   @Override
   public Executor spareCallbackExecutor() {
     return spare;
   }
 
-  /**
-   * Returns a stage's executor, so that a fault can block it. Stages that have their own pools only
-   * to avoid queueing share an executor here, so that a fault blocks all work of one kind.
-   */
+  /// Returns a stage's executor, so that a fault can block it. Stages that have their own pools
+  /// only to avoid queueing share an executor here, so that a fault blocks all work of one kind.
   public StageExecutor stage(Stage stage) {
     StageExecutor executor =
         stages.get(
@@ -235,7 +225,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
     return random.split("for " + purpose);
   }
 
-  /** Adapts this environment for a client, which has one executor and no disk. */
+  /// Adapts this environment for a client, which has one executor and no disk.
   public ClientEnvironment forClient() {
     Prng jitter = random.split("client");
     return new ClientEnvironment() {
@@ -273,7 +263,7 @@ public final class SimulatedEnvironment implements NodeEnvironment {
       this.task = task;
     }
 
-    /** Marks the timer as fired or cancelled. */
+    /// Marks the timer as fired or cancelled.
     void end() {
       timers -= ended ? 0 : 1;
       ended = true;

@@ -23,10 +23,8 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Makes the checked typed reads and watches of one process, through its client or its node. Each of
- * the service's {@link QueryWorkload}s has one call pending at a time.
- */
+/// Makes the checked typed reads and watches of one process, through its client or its node. Each
+/// of the service's [QueryWorkload]s has one call pending at a time.
 public final class TypedQueryWorkload {
   private static final long MEAN_PAUSE_NANOS = 150_000_000L;
 
@@ -37,7 +35,7 @@ public final class TypedQueryWorkload {
   private final Target target;
   private boolean ended;
 
-  /** The methods that {@code RaftClient} and {@code RaftNode} have in common. */
+  /// The methods that `RaftClient` and `RaftNode` have in common.
   private interface Target {
     <Q, A> CompletableFuture<Outcome<A>> read(QueryType<Q, A> type, Q request, ReadMode mode);
 
@@ -90,10 +88,8 @@ public final class TypedQueryWorkload {
     this.target = target;
   }
 
-  /**
-   * Starts a script's read, and returns its outcome once that is checked. The first workload that
-   * has expected replies for the query supplies them.
-   */
+  /// Starts a script's read, and returns its outcome once that is checked. The first workload that
+  /// has expected replies for the query supplies them.
   @SuppressWarnings("unchecked") // A service uses one pair of types for each query name.
   public <Q, A> CompletableFuture<Outcome<A>> read(QueryType<Q, A> type, Q request, ReadMode mode) {
     for (QueryWorkload<?, ?> workload : service.application().typedQueries()) {
@@ -125,17 +121,15 @@ public final class TypedQueryWorkload {
     return checks.read(life, read, mode, modelCheck, () -> target.read(type, request, mode));
   }
 
-  /** Starts one watch, and returns its outcome once that is checked. */
+  /// Starts one watch, and returns its outcome once that is checked.
   public <Q, A> CompletableFuture<Outcome<A>> await(
       QueryType<Q, A> type, Q request, Duration maxWait) {
     service.codecCheck().onRequest(type, request);
     return checks.watch(life, type, request, maxWait, () -> target.await(type, request, maxWait));
   }
 
-  /**
-   * Starts the random calls. Half of the built-in service's runs have none, because steady reads
-   * would hide a lost wake-up elsewhere.
-   */
+  /// Starts the random calls. Half of the built-in service's runs have none, because steady reads
+  /// would hide a lost wake-up elsewhere.
   public void begin(Prng random) {
     if (service.history().isEnded()
         || (service.application() instanceof Ledger
@@ -145,7 +139,7 @@ public final class TypedQueryWorkload {
     service.application().typedQueries().forEach(workload -> callLater(workload, null, random));
   }
 
-  /** Stops making calls because the node is closing. */
+  /// Stops making calls because the node is closing.
   public void end() {
     ended = true;
   }
@@ -164,7 +158,7 @@ public final class TypedQueryWorkload {
         });
   }
 
-  /** A watch's request and reply, from which the next request follows. */
+  /// A watch's request and reply, from which the next request follows.
   private record Followed<Q, A>(Q request, A reply) {}
 
   private <Q, A> void call(

@@ -1,9 +1,7 @@
-/**
- * The parts that a simulated process plugs into the production node: environment, metrics, state
- * machine and local callers.
- *
- * <p>Internal to the testkit; may change in any release.
- */
+/// The parts that a simulated process plugs into the production node: environment, metrics, state
+/// machine and local callers.
+///
+/// Internal to the testkit; may change in any release.
 @NullMarked
 package io.bowline.raft.testkit.cluster.process;
 

@@ -4,17 +4,15 @@ import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.simulation.StorageLayout;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The host-level configuration that all nodes of a cluster share.
- *
- * @param layout how the hosts store their groups
- * @param quiesceAfterNanos how long a group must be idle before it quiesces, or 0 for never
- * @param scrubPauseNanos the pause before each pass of the scrubber
- * @param rebuilds whether hosts rebuild corrupt directories from their peers. No operator then
- *     changes the membership or replaces a disk
- * @param compareNanos the longest time between two comparisons of the replicas' replies
- * @param autopilot whether hosts run autopilot, and the operator only edits lists and runs pods
- */
+/// The host-level configuration that all nodes of a cluster share.
+///
+/// @param layout how the hosts store their groups
+/// @param quiesceAfterNanos how long a group must be idle before it quiesces, or 0 for never
+/// @param scrubPauseNanos the pause before each pass of the scrubber
+/// @param rebuilds whether hosts rebuild corrupt directories from their peers. No operator then
+///   changes the membership or replaces a disk
+/// @param compareNanos the longest time between two comparisons of the replicas' replies
+/// @param autopilot whether hosts run autopilot, and the operator only edits lists and runs pods
 public record HostSettings(
     StorageLayout layout,
     long quiesceAfterNanos,
@@ -26,14 +24,12 @@ public record HostSettings(
   private static final long DEFAULT_SCRUB_PAUSE = 10_000 * MILLI;
   private static final long DEFAULT_COMPARE_INTERVAL = 60_000 * MILLI;
 
-  /**
-   * The shortest pause with which the idle cost is checked. It lasts for two of that check's 2 s
-   * intervals, even on a fast clock, so it always contains a whole one. With a shorter pause, the
-   * passes can keep falling across the boundaries between the intervals.
-   */
+  /// The shortest pause with which the idle cost is checked. It lasts for two of that check's 2 s
+  /// intervals, even on a fast clock, so it always contains a whole one. With a shorter pause, the
+  /// passes can keep falling across the boundaries between the intervals.
   public static final long MIN_SCRUB_PAUSE = 4_500 * MILLI;
 
-  /** Returns settings that resemble the library's defaults for the layout. */
+  /// Returns settings that resemble the library's defaults for the layout.
   public static HostSettings defaults(StorageLayout layout) {
     return new HostSettings(
         layout,
@@ -44,11 +40,9 @@ public record HostSettings(
         false);
   }
 
-  /**
-   * Draws random settings. The idle time is often short, so that groups quiesce between calls.
-   *
-   * @param layout the layout, which then has its default features; or null to draw everything
-   */
+  /// Draws random settings. The idle time is often short, so that groups quiesce between calls.
+  ///
+  /// @param layout the layout, which then has its default features; or null to draw everything
   public static HostSettings draw(Prng random, @Nullable StorageLayout layout) {
     long idleNanos = random.logUniform(MILLI, 1_000 * MILLI);
     if (layout != null) {
@@ -71,16 +65,14 @@ public record HostSettings(
         false);
   }
 
-  /** Returns whether a campaign turns rebuilding on for the seed: for one seed in six. */
+  /// Returns whether a campaign turns rebuilding on for the seed: for one seed in six.
   public static boolean rebuildsIn(long seed) {
     return new Prng(seed).split("rebuilds").nextInt(6) == 0;
   }
 
-  /**
-   * Returns a copy with rebuilding on and frequent scrubbing.
-   *
-   * @param fixed the layout, or null to choose each half of the time
-   */
+  /// Returns a copy with rebuilding on and frequent scrubbing.
+  ///
+  /// @param fixed the layout, or null to choose each half of the time
   public HostSettings withRebuilding(Prng random, @Nullable StorageLayout fixed) {
     StorageLayout drawn =
         random.nextBoolean() ? StorageLayout.HOST_DIRECTORY : StorageLayout.GROUP_DIRECTORY;

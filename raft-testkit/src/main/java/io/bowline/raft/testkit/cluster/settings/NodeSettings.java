@@ -4,29 +4,27 @@ import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
 import io.bowline.raft.testkit.engine.Prng;
 import java.time.Duration;
 
-/**
- * The simulated hardware and Raft configuration of one node.
- *
- * @param heartbeatNanos heartbeat interval
- * @param electionTimeoutNanos base election timeout t; the node draws from [t, 2t)
- * @param maxBatchBytes maximum size of the entries in one message
- * @param maxInflightBytes maximum unacknowledged bytes per peer
- * @param maxInflightMessages maximum unacknowledged messages per peer
- * @param segmentBytes size of a log segment
- * @param blockAlignment alignment of log blocks, in bytes
- * @param tailCacheBytes size of the in-memory entry cache
- * @param atomicPages whether the disk writes 4096-byte pages atomically
- * @param clockPartsPerMillion clock drift; positive is fast
- * @param fsyncNanos mean fsync time
- * @param stageNanos mean scheduling delay of a delayed task
- * @param applyNanos mean time to apply a batch
- * @param localCallIntervalNanos mean interval between direct calls to this node, or 0 for none
- * @param maxUncommittedBytes maximum size of accepted calls not yet applied or answered
- * @param maxPendingProposals maximum number of accepted proposals not yet applied
- * @param maxMailboxItems maximum number of proposals and reads queued for the Raft stage
- * @param maxWaitingReads maximum number of reads awaiting leadership confirmation
- * @param snapshotLogBytes log growth between snapshots
- */
+/// The simulated hardware and Raft configuration of one node.
+///
+/// @param heartbeatNanos heartbeat interval
+/// @param electionTimeoutNanos base election timeout t; the node draws from `[t, 2t)`
+/// @param maxBatchBytes maximum size of the entries in one message
+/// @param maxInflightBytes maximum unacknowledged bytes per peer
+/// @param maxInflightMessages maximum unacknowledged messages per peer
+/// @param segmentBytes size of a log segment
+/// @param blockAlignment alignment of log blocks, in bytes
+/// @param tailCacheBytes size of the in-memory entry cache
+/// @param atomicPages whether the disk writes 4096-byte pages atomically
+/// @param clockPartsPerMillion clock drift; positive is fast
+/// @param fsyncNanos mean fsync time
+/// @param stageNanos mean scheduling delay of a delayed task
+/// @param applyNanos mean time to apply a batch
+/// @param localCallIntervalNanos mean interval between direct calls to this node, or 0 for none
+/// @param maxUncommittedBytes maximum size of accepted calls not yet applied or answered
+/// @param maxPendingProposals maximum number of accepted proposals not yet applied
+/// @param maxMailboxItems maximum number of proposals and reads queued for the Raft stage
+/// @param maxWaitingReads maximum number of reads awaiting leadership confirmation
+/// @param snapshotLogBytes log growth between snapshots
 public record NodeSettings(
     long heartbeatNanos,
     long electionTimeoutNanos,
@@ -47,7 +45,7 @@ public record NodeSettings(
     int maxMailboxItems,
     int maxWaitingReads,
     long snapshotLogBytes) {
-  /** The timeout of direct calls to a node. */
+  /// The timeout of direct calls to a node.
   public static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(5);
 
   private static final long MILLI = 1_000_000;
@@ -64,7 +62,7 @@ public record NodeSettings(
     return generous(256 << 10, MILLI / 10, LARGE_BYTE_LIMIT);
   }
 
-  /** Draws default timeouts and generous limits, with segments that a full disk soon exhausts. */
+  /// Draws default timeouts and generous limits, with segments that a full disk soon exhausts.
   static NodeSettings drawGenerous(Prng random, long snapshotLogBytes) {
     return generous(
         MIN_SEGMENT_BYTES,
@@ -126,15 +124,13 @@ public record NodeSettings(
         snapshotLogBytes);
   }
 
-  /**
-   * Returns how many bytes of incoming entries the node buffers. It drops any excess, which the
-   * leader resends.
-   */
+  /// Returns how many bytes of incoming entries the node buffers. It drops any excess, which the
+  /// leader resends.
   public long maxReceivedBytes() {
     return Math.max(maxUncommittedBytes, 2 * maxInflightBytes);
   }
 
-  /** Returns the limits that the checks enforce for this node. */
+  /// Returns the limits that the checks enforce for this node.
   public ConfiguredNodeLimits bounds() {
     return new ConfiguredNodeLimits(
         heartbeatNanos,
@@ -147,11 +143,9 @@ public record NodeSettings(
         maxUncommittedBytes);
   }
 
-  /**
-   * Draws random settings.
-   *
-   * @param commandBytes the size of the largest command, which every node must accept
-   */
+  /// Draws random settings.
+  ///
+  /// @param commandBytes the size of the largest command, which every node must accept
   static NodeSettings draw(Prng random, int commandBytes) {
     long heartbeat = random.nextLong(50, 150) * MILLI;
     long electionTimeout = Math.max(5 * heartbeat, random.nextLong(500, 1_500) * MILLI);
@@ -179,18 +173,14 @@ public record NodeSettings(
         random.split("snapshots " + batch).logUniform(MIN_LOG_BYTES, MAX_LOG_BYTES));
   }
 
-  /**
-   * Chooses a random limit on a number of requests. On one node in four, it is low enough that some
-   * requests are refused as overloaded.
-   */
+  /// Chooses a random limit on a number of requests. On one node in four, it is low enough that
+  /// some requests are refused as overloaded.
   private static int drawCountLimit(Prng random) {
     return random.nextInt(4) == 0 ? (int) random.logUniform(1, 32) : LARGE_COUNT_LIMIT;
   }
 
-  /**
-   * Chooses a random limit on the size of pending requests. On one node in four, it is low enough
-   * that some requests are refused as overloaded.
-   */
+  /// Chooses a random limit on the size of pending requests. On one node in four, it is low enough
+  /// that some requests are refused as overloaded.
   private static long drawByteLimit(Prng random, int commandBytes) {
     return random.nextInt(4) == 0
         ? Math.max(commandBytes, random.logUniform(1 << 10, 32 << 10))

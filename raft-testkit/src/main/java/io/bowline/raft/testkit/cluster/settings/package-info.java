@@ -1,9 +1,7 @@
-/**
- * The configuration of a simulated cluster, usually chosen by the seed. Start with {@code
- * ClusterSettings}.
- *
- * <p>Internal to the testkit; may change in any release.
- */
+/// The configuration of a simulated cluster, usually chosen by the seed. Start with
+/// `ClusterSettings`.
+///
+/// Internal to the testkit; may change in any release.
 @NullMarked
 package io.bowline.raft.testkit.cluster.settings;
 

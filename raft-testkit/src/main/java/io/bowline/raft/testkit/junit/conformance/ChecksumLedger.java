@@ -13,17 +13,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32;
 
-/**
- * A state machine that lists the checksums of its commands, in order. The reply to a command or
- * query is its own bytes, so that a caller can check both directions. Thread-safe.
- */
+/// A state machine that lists the checksums of its commands, in order. The reply to a command or
+/// query is its own bytes, so that a caller can check both directions. Thread-safe.
 final class ChecksumLedger implements StateMachine<byte[], byte[]>, Snapshottable {
-  /** Makes a snapshot take several messages. */
+  /// Makes a snapshot take several messages.
   private static final byte[] PADDING = TestEntries.payload(0, 0, 3 << 20);
 
   private final List<Long> checksums = new ArrayList<>();
 
-  /** Returns the command's first four bytes, which make it unique, and the CRC of all its bytes. */
+  /// Returns the command's first four bytes, which make it unique, and the CRC of all its bytes.
   static long checksum(byte[] command) {
     CRC32 crc = new CRC32();
     crc.update(command);

@@ -14,10 +14,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/**
- * Reads committed entries on a second thread during a write, as a node does to apply and replicate
- * them. No read is in progress between writes, so the test may then close or crash the storage.
- */
+/// Reads committed entries on a second thread during a write, as a node does to apply and replicate
+/// them. No read is in progress between writes, so the test may then close or crash the storage.
 final class ConcurrentLogReader implements AutoCloseable {
   private final ExecutorService thread =
       Executors.newSingleThreadExecutor(task -> new Thread(task, "conformance-reader"));
@@ -29,7 +27,7 @@ final class ConcurrentLogReader implements AutoCloseable {
     this.patience = patience;
   }
 
-  /** Runs the write, and fails if a concurrent read throws or returns a wrong result. */
+  /// Runs the write, and fails if a concurrent read throws or returns a wrong result.
   void readDuring(RaftStorage storage, EntryBatch committed, long discardableUpTo, Runnable write) {
     if (committed.isEmpty()) {
       write.run();
@@ -60,7 +58,7 @@ final class ConcurrentLogReader implements AutoCloseable {
     }
   }
 
-  /** Prefers the oldest entries, because a compaction discards those. */
+  /// Prefers the oldest entries, because a compaction discards those.
   private void readOnce(RaftStorage storage, EntryBatch committed, long discardableUpTo)
       throws StorageException {
     long first = committed.firstIndex() + random.logUniform(1, committed.count()) - 1;

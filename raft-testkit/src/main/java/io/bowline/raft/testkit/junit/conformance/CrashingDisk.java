@@ -11,12 +11,10 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
 
-/**
- * One process's view of a simulated disk, which injects a {@link CrashPoint} at an exact operation
- * so that a test can try every crash point.
- *
- * <p>Thread-safe, because a storage may prepare files on a background thread.
- */
+/// One process's view of a simulated disk, which injects a [CrashPoint] at an exact operation so
+/// that a test can try every crash point.
+///
+/// Thread-safe, because a storage may prepare files on a background thread.
 final class CrashingDisk implements Disk {
   private static final int SECTOR = 512;
 
@@ -32,10 +30,8 @@ final class CrashingDisk implements Disk {
     this.process = disk.process();
   }
 
-  /**
-   * Sets the disk operation at which to inject the next crash or I/O error, counting operations
-   * from now.
-   */
+  /// Sets the disk operation at which to inject the next crash or I/O error, counting operations
+  /// from now.
   void arm(CrashPoint next) {
     synchronized (disk) {
       crashPoint = next;
@@ -44,7 +40,7 @@ final class CrashingDisk implements Disk {
     }
   }
 
-  /** Returns whether the scheduled crash or I/O error has been injected. */
+  /// Returns whether the scheduled crash or I/O error has been injected.
   boolean isTriggered() {
     synchronized (disk) {
       return triggered;
@@ -69,7 +65,7 @@ final class CrashingDisk implements Disk {
     }
   }
 
-  /** A disk operation. */
+  /// A disk operation.
   @FunctionalInterface
   private interface Call<T> {
     T run() throws IOException;
@@ -210,10 +206,8 @@ final class CrashingDisk implements Disk {
       });
     }
 
-    /**
-     * Returns the length of about half the write, ending on a sector boundary because sector writes
-     * are atomic.
-     */
+    /// Returns the length of about half the write, ending on a sector boundary because sector
+    /// writes are atomic.
     private int tornLength(ByteBuffer source, long position) {
       int sectors = Math.ceilDiv(source.remaining(), SECTOR);
       int end = sectors / 2 * SECTOR;

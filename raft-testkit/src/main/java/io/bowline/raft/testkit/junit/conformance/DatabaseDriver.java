@@ -26,30 +26,28 @@ import java.util.TreeMap;
 import java.util.concurrent.FutureTask;
 import java.util.function.IntConsumer;
 
-/**
- * Makes a node's calls on one database, with records of its own. The <em>position</em> is the
- * number of sample commands that the state contains. The records depend on the position alone, so
- * they can be checked after any crash.
- */
+/// Makes a node's calls on one database, with records of its own. The *position* is the number of
+/// sample commands that the state contains. The records depend on the position alone, so they can
+/// be checked after any crash.
 final class DatabaseDriver<C, R, M extends StateMachine<C, R> & DurableState>
     implements AutoCloseable {
-  /** The stored position from the start of a restore until the transaction that confirms it. */
+  /// The stored position from the start of a restore until the transaction that confirms it.
   static final int INCOMPLETE = -1;
 
-  /** The step of a batch at which {@code records()} is called. Other steps are command numbers. */
+  /// The step of a batch at which `records()` is called. Other steps are command numbers.
   static final int RECORDS_REQUESTED = -2;
 
-  /** The step of a batch at which its last record is read. */
+  /// The step of a batch at which its last record is read.
   static final int LAST_RECORD_READ = -3;
 
   private static final byte[] POSITION_KEY = {0};
 
-  /** Each command's record is deleted this many commands later, like a session's reply. */
+  /// Each command's record is deleted this many commands later, like a session's reply.
   private static final int KEPT_RECORDS = 3;
 
   private static final long COMMAND_INTERVAL_NANOS = 1_000_000_000;
 
-  /** An action at the end of a truncated stream. */
+  /// An action at the end of a truncated stream.
   interface Interruption {
     void run() throws IOException;
   }
@@ -58,13 +56,13 @@ final class DatabaseDriver<C, R, M extends StateMachine<C, R> & DurableState>
   private final List<C> commands;
   private final M state;
 
-  /** Exists during a restore, like the node's marker file. */
+  /// Exists during a restore, like the node's marker file.
   private final Path marker;
 
   private final Map<Integer, R> replies = new TreeMap<>();
   private int position;
 
-  /** Whether the next batch must store the records of a restored snapshot. */
+  /// Whether the next batch must store the records of a restored snapshot.
   private boolean unconfirmed;
 
   DatabaseDriver(DurableStateConformance<C, R, M> kit, Path directory) throws Exception {
@@ -74,12 +72,12 @@ final class DatabaseDriver<C, R, M extends StateMachine<C, R> & DurableState>
     this.state = kit.open(Files.createDirectories(directory.resolve("database")));
   }
 
-  /** Returns the position after a third of the commands. */
+  /// Returns the position after a third of the commands.
   static int early(int end) {
     return end / 3;
   }
 
-  /** Returns the position of the reference snapshot. */
+  /// Returns the position of the reference snapshot.
   static int late(int end) {
     return 2 * end / 3;
   }
@@ -100,7 +98,7 @@ final class DatabaseDriver<C, R, M extends StateMachine<C, R> & DurableState>
     return kit.fingerprint(state);
   }
 
-  /** Returns the replies that this driver received, by command number. */
+  /// Returns the replies that this driver received, by command number.
   Map<Integer, R> replies() {
     return replies;
   }
@@ -113,7 +111,7 @@ final class DatabaseDriver<C, R, M extends StateMachine<C, R> & DurableState>
     return unconfirmed;
   }
 
-  /** Continues from the position in the stored records, as a starting node does. */
+  /// Continues from the position in the stored records, as a starting node does.
   int resume() throws Exception {
     for (StateRecord record : state.stored()) {
       byte[] value = record.value();
@@ -142,7 +140,7 @@ final class DatabaseDriver<C, R, M extends StateMachine<C, R> & DurableState>
     unconfirmed = false;
   }
 
-  /** Restores a snapshot of the given position. The next batch confirms the restore. */
+  /// Restores a snapshot of the given position. The next batch confirms the restore.
   void restore(InputStream snapshot, int at) throws Exception {
     Files.write(marker, new byte[0]);
     markIncomplete();
@@ -153,7 +151,7 @@ final class DatabaseDriver<C, R, M extends StateMachine<C, R> & DurableState>
     unconfirmed = true;
   }
 
-  /** Confirms a restore without a batch, as a node does for a {@link SyncableState}. */
+  /// Confirms a restore without a batch, as a node does for a [SyncableState].
   void syncAndConfirm() throws Exception {
     ((SyncableState) state).beginSync().call();
     state.store(recordsAt(position));
@@ -176,7 +174,7 @@ final class DatabaseDriver<C, R, M extends StateMachine<C, R> & DurableState>
     return records;
   }
 
-  /** Returns whether the state can hold writes. Like a node, this tolerates an older proxy. */
+  /// Returns whether the state can hold writes. Like a node, this tolerates an older proxy.
   static boolean tryHold(SyncableState state, long storedIndex) throws Exception {
     try {
       OptionalLong heldBytes = state.holdWritesAfter(storedIndex);
@@ -191,7 +189,7 @@ final class DatabaseDriver<C, R, M extends StateMachine<C, R> & DurableState>
         POSITION_KEY, ByteBuffer.allocate(Integer.BYTES).putInt(position).array());
   }
 
-  /** The keys have the greatest allowed length, and are not valid text. */
+  /// The keys have the greatest allowed length, and are not valid text.
   private static byte[] keyOf(int command) {
     return ByteBuffer.allocate(32).putInt(~command).array();
   }
@@ -201,7 +199,7 @@ final class DatabaseDriver<C, R, M extends StateMachine<C, R> & DurableState>
     return StateRecord.put(key, Arrays.copyOf(key, 1 + command % 7 * 100));
   }
 
-  /** Writes the view on another thread, as a node does. */
+  /// Writes the view on another thread, as a node does.
   static byte[] bytesOf(StateSnapshot view) throws Exception {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     var writing =
@@ -213,7 +211,7 @@ final class DatabaseDriver<C, R, M extends StateMachine<C, R> & DurableState>
     return writing.get();
   }
 
-  /** Returns the first bytes of a snapshot, and runs the interruption when more are read. */
+  /// Returns the first bytes of a snapshot, and runs the interruption when more are read.
   static InputStream interrupted(byte[] snapshot, int length, Interruption interruption) {
     return new SequenceInputStream(
         new ByteArrayInputStream(snapshot, 0, length),
@@ -262,9 +260,7 @@ final class DatabaseDriver<C, R, M extends StateMachine<C, R> & DurableState>
       return true;
     }
 
-    /**
-     * A command's index is the position after it. The log ends with an entry that is no command.
-     */
+    /// A command's index is the position after it. The log ends with an entry that is no command.
     @Override
     public long index() {
       return current >= target && target < end() ? target : current + 1L;

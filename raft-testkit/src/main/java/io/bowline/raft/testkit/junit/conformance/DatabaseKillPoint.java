@@ -4,7 +4,7 @@ import io.bowline.raft.SyncableState;
 import java.util.concurrent.Callable;
 import java.util.function.IntConsumer;
 
-/** The moments at which a database's process is killed, and the positions that it may recover. */
+/// The moments at which a database's process is killed, and the positions that it may recover.
 enum DatabaseKillPoint {
   MIDDLE_OF_BATCH,
   END_OF_COMMANDS,
@@ -20,19 +20,17 @@ enum DatabaseKillPoint {
   BATCH_AFTER_RESTORE,
   SYNC_AFTER_RESTORE,
 
-  /** The database keeps working until the kill, which can thus strike inside its own code. */
+  /// The database keeps working until the kill, which can thus strike inside its own code.
   RANDOM_MOMENT;
 
   boolean needsSync() {
     return this == END_OF_SYNC || this == SYNC_BETWEEN_HELD_BATCHES || this == SYNC_AFTER_RESTORE;
   }
 
-  /**
-   * Drives a new database to this point.
-   *
-   * @param reached reports that the process may be killed
-   * @param halt reports the same, and never returns
-   */
+  /// Drives a new database to this point.
+  ///
+  /// @param reached reports that the process may be killed
+  /// @param halt reports the same, and never returns
   void drive(DatabaseDriver<?, ?, ?> database, byte[] snapshot, Runnable reached, Runnable halt)
       throws Exception {
     int end = database.end();
@@ -98,7 +96,7 @@ enum DatabaseKillPoint {
     };
   }
 
-  /** Restores over the final state, so that anything left of that state is noticed. */
+  /// Restores over the final state, so that anything left of that state is noticed.
   private static void restoreUntil(
       int offset, DatabaseDriver<?, ?, ?> database, byte[] snapshot, Runnable atOffset)
       throws Exception {
@@ -108,7 +106,7 @@ enum DatabaseKillPoint {
         DatabaseDriver.late(database.end()));
   }
 
-  /** Whether a database may recover the position, if it was not killed inside a restore. */
+  /// Whether a database may recover the position, if it was not killed inside a restore.
   boolean allows(int position, int end) {
     int late = DatabaseDriver.late(end);
     boolean incomplete = position == DatabaseDriver.INCOMPLETE;

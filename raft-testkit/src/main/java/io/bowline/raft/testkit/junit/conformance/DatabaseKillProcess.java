@@ -18,17 +18,15 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/**
- * The child JVM of {@link DurableStateConformance}. It drives one database to each {@link
- * DatabaseKillPoint} and leaves its thread there, so that a single kill serves all the points.
- */
+/// The child JVM of [DurableStateConformance]. It drives one database to each [DatabaseKillPoint]
+/// and leaves its thread there, so that a single kill serves all the points.
 final class DatabaseKillProcess {
   private static final String READY = "bowline-conformance: ready to be killed";
   private static final String SNAPSHOT_FILE = "reference.snapshot";
 
   private DatabaseKillProcess() {}
 
-  /** Leaves a directory under {@code root} for each kill point that applies to the database. */
+  /// Leaves a directory under `root` for each kill point that applies to the database.
   static void runAndKill(Class<?> test, Path root, byte[] snapshot, Duration patience)
       throws Exception {
     Files.write(root.resolve(SNAPSHOT_FILE), snapshot);
@@ -68,7 +66,7 @@ final class DatabaseKillProcess {
                 + String.join("\n", output));
   }
 
-  /** Includes the module path, and the classes that a build tool has patched into a module. */
+  /// Includes the module path, and the classes that a build tool has patched into a module.
   private static String classPath(Class<?> test) throws URISyntaxException {
     List<String> entries = new ArrayList<>();
     CodeSource source = test.getProtectionDomain().getCodeSource();
@@ -81,7 +79,7 @@ final class DatabaseKillProcess {
     return String.join(File.pathSeparator, entries);
   }
 
-  /** Takes the name of the test class and the root directory. */
+  /// Takes the name of the test class and the root directory.
   public static void main(String[] args) {
     try {
       Constructor<?> constructor = Class.forName(args[0]).getDeclaredConstructor();

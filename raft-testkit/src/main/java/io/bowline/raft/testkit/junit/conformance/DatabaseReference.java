@@ -16,13 +16,13 @@ import java.util.Objects;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
-/** The states and replies of an uninterrupted run, with which every other run is compared. */
+/// The states and replies of an uninterrupted run, with which every other run is compared.
 final class DatabaseReference {
   private static final int MIN_COMMANDS = 12;
 
   private final DurableStateConformance<?, ?, ?> kit;
 
-  /** The fingerprint at each position. */
+  /// The fingerprint at each position.
   private final long[] fingerprints;
 
   private final Map<Integer, ?> replies;
@@ -39,7 +39,7 @@ final class DatabaseReference {
     this.snapshot = snapshot;
   }
 
-  /** Applies the sample commands, one in each batch, to a new database under {@code root}. */
+  /// Applies the sample commands, one in each batch, to a new database under `root`.
   static DatabaseReference record(DurableStateConformance<?, ?, ?> kit, Path root)
       throws Exception {
     try (var database = new DatabaseDriver<>(kit, root.resolve("reference"))) {
@@ -80,12 +80,12 @@ final class DatabaseReference {
     return fingerprints.length - 1;
   }
 
-  /** Returns the snapshot at position {@link #late}. */
+  /// Returns the snapshot at position [#late].
   byte[] snapshot() {
     return snapshot;
   }
 
-  /** Checks the database as it is, applies the remaining commands, and checks it again. */
+  /// Checks the database as it is, applies the remaining commands, and checks it again.
   void verifyRunning(DatabaseDriver<?, ?, ?> database, String scenario) throws Exception {
     verifyState(database, scenario);
     database.applyUntil(end(), 4);
@@ -100,11 +100,9 @@ final class DatabaseReference {
                         .formatted(scenario, command, reply, replies.get(command))));
   }
 
-  /**
-   * Reopens a database as a starting node would, and checks it.
-   *
-   * @param allowed accepts the positions that the database may have recovered
-   */
+  /// Reopens a database as a starting node would, and checks it.
+  ///
+  /// @param allowed accepts the positions that the database may have recovered
   void verifyRecovery(Path directory, IntPredicate allowed, String scenario) throws Exception {
     try (var database = new DatabaseDriver<>(kit, directory)) {
       int position = database.resume();
@@ -122,10 +120,7 @@ final class DatabaseReference {
     }
   }
 
-  /**
-   * Lets the database write up to an index, and checks that it holds the batches after {@code
-   * written}.
-   */
+  /// Lets the database write up to an index, and checks that it holds the batches after `written`.
   void verifyHolding(DatabaseDriver<?, ?, ?> database, long storedIndex, int written)
       throws Exception {
     long heldBytes = ((SyncableState) database.state()).holdWritesAfter(storedIndex).orElseThrow();

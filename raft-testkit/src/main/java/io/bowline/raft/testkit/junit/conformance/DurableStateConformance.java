@@ -23,47 +23,40 @@ import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Conformance tests for a state machine that keeps its state in a database. Extend this class and
- * implement its three abstract methods.
- *
- * <p>The tests make the calls that a node would make. They vary the batches, throw inside them,
- * interrupt restores, and kill a child JVM in the middle of all these. Each resulting state is
- * compared with an uninterrupted run. {@link SyncableState} and {@link ComparableState} are tested
- * if the state machine implements them, and {@linkplain SyncableState#holdWritesAfter held writes}
- * if it opts in.
- *
- * <p>A killed process keeps its writes in the page cache, so these tests cannot detect a missing
- * fsync.
- *
- * <p>The child JVM gets this JVM's class path but not its flags. It creates the subclass with its
- * constructor, which must have no parameters, and runs no JUnit callbacks.
- *
- * @param <C> the command type
- * @param <R> the reply type; replies are compared with {@link Objects#deepEquals}
- * @param <M> the state machine type. If it is {@link AutoCloseable}, each database is closed
- */
+/// Conformance tests for a state machine that keeps its state in a database. Extend this class and
+/// implement its three abstract methods.
+///
+/// The tests make the calls that a node would make. They vary the batches, throw inside them,
+/// interrupt restores, and kill a child JVM in the middle of all these. Each resulting state is
+/// compared with an uninterrupted run. [SyncableState] and [ComparableState] are tested if the
+/// state machine implements them, and [held writes][SyncableState#holdWritesAfter] if it opts in.
+///
+/// A killed process keeps its writes in the page cache, so these tests cannot detect a missing
+/// fsync.
+///
+/// The child JVM gets this JVM's class path but not its flags. It creates the subclass with its
+/// constructor, which must have no parameters, and runs no JUnit callbacks.
+///
+/// @param <C> the command type
+/// @param <R> the reply type; replies are compared with [Objects#deepEquals]
+/// @param <M> the state machine type. If it is [AutoCloseable], each database is closed
 public abstract class DurableStateConformance<C, R, M extends StateMachine<C, R> & DurableState> {
-  /** Creates the test instance; JUnit calls this once per test. */
+  /// Creates the test instance; JUnit calls this once per test.
   protected DurableStateConformance() {}
 
-  /**
-   * Opens the database in the directory, or creates it if the directory is empty. Several databases
-   * are open at once, and must share nothing.
-   */
+  /// Opens the database in the directory, or creates it if the directory is empty. Several
+  /// databases are open at once, and must share nothing.
   protected abstract M open(Path directory) throws Exception;
 
-  /**
-   * Returns 12 or more commands, which must be the same in every call and every JVM. A few dozen
-   * are enough. They should cover every table, depend on earlier commands, and keep creating,
-   * changing and deleting keys until the end of the list.
-   */
+  /// Returns 12 or more commands, which must be the same in every call and every JVM. A few dozen
+  /// are enough. They should cover every table, depend on earlier commands, and keep creating,
+  /// changing and deleting keys until the end of the list.
   protected abstract List<C> commands();
 
-  /** Returns a hash of the whole state, with any held writes, but without Bowline's records. */
+  /// Returns a hash of the whole state, with any held writes, but without Bowline's records.
   protected abstract long fingerprint(M state) throws Exception;
 
-  /** Returns how long the child JVM may take to reach all its kill points; two minutes. */
+  /// Returns how long the child JVM may take to reach all its kill points; two minutes.
   protected Duration patience() {
     return Duration.ofMinutes(2);
   }
@@ -210,7 +203,7 @@ public abstract class DurableStateConformance<C, R, M extends StateMachine<C, R>
     }
   }
 
-  /** Makes the database hold the batches after the index, or skips the test if it cannot. */
+  /// Makes the database hold the batches after the index, or skips the test if it cannot.
   private static SyncableState assumeHolding(DurableState state, long storedIndex)
       throws Exception {
     assumeTrue(

@@ -13,14 +13,12 @@ import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.testkit.engine.Prng;
 import java.util.List;
 
-/**
- * The log that a {@link StorageHistory} has written. It keeps compacted entries, because a storage
- * may keep them too, or find them again after a restart.
- *
- * <p>Invariant: {@code base.index() <= discardableUpTo <= commitIndex <= lastIndex()}.
- */
+/// The log that a [StorageHistory] has written. It keeps compacted entries, because a storage may
+/// keep them too, or find them again after a restart.
+///
+/// Invariant: `base.index() <= discardableUpTo <= commitIndex <= lastIndex()`.
 final class ExpectedLog {
-  /** The last entry of the latest installed snapshot, which {@link #entries} follow. */
+  /// The last entry of the latest installed snapshot, which [#entries] follow.
   private EntryId base = EntryId.ZERO;
 
   private long baseTime;
@@ -52,7 +50,7 @@ final class ExpectedLog {
     return first > last ? EntryBatch.EMPTY : entries.range(first, last);
   }
 
-  /** Returns the committed entries that the storage must still hold. */
+  /// Returns the committed entries that the storage must still hold.
   EntryBatch committed() {
     return range(discardableUpTo + 1, commitIndex);
   }
@@ -77,7 +75,7 @@ final class ExpectedLog {
     commitIndex = base.index();
   }
 
-  /** Asserts that a storage that has just been opened summarizes and holds this log. */
+  /// Asserts that a storage that has just been opened summarizes and holds this log.
   void assertMatchesReopened(StorageDriver driver) throws StorageException {
     LogShape found = driver.storage().log();
     long start = Math.max(base.index(), Math.min(found.before().index(), discardableUpTo));
@@ -93,7 +91,7 @@ final class ExpectedLog {
         "storedCommitIndex() is " + stored + ", but the commit index is " + commitIndex);
   }
 
-  /** Asserts that the storage may start after {@code start}, and holds every later entry. */
+  /// Asserts that the storage may start after `start`, and holds every later entry.
   void assertHoldsEntriesAfter(long start, StorageDriver driver) throws StorageException {
     assertTrue(
         start <= discardableUpTo,
@@ -104,7 +102,7 @@ final class ExpectedLog {
         TestEntries.of(range(first, lastIndex())), driver.readFrom(first, lastIndex()), "entries");
   }
 
-  /** Reads from a random index, which may have been discarded, and from beyond the log's end. */
+  /// Reads from a random index, which may have been discarded, and from beyond the log's end.
   void assertRandomRead(RaftStorage storage, Prng random) throws StorageException {
     EntryBatch beyond = storage.read(lastIndex() + 1, Integer.MAX_VALUE);
     assertTrue(beyond.isEmpty(), "read " + beyond + " from a log that ends at " + lastIndex());
@@ -114,10 +112,8 @@ final class ExpectedLog {
     }
   }
 
-  /**
-   * Asserts that a read returns the expected entries, and ignores any that follow them. The result
-   * may be empty if {@code first} is at most {@code discardableUpTo}.
-   */
+  /// Asserts that a read returns the expected entries, and ignores any that follow them. The result
+  /// may be empty if `first` is at most `discardableUpTo`.
   static void assertRead(
       RaftStorage storage, long first, long maxBytes, EntryBatch expected, long discardableUpTo)
       throws StorageException {

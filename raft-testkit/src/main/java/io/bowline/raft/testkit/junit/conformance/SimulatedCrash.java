@@ -1,6 +1,6 @@
 package io.bowline.raft.testkit.junit.conformance;
 
-/** Unwinds the stack of a simulated process that was killed during a disk operation. */
+/// Unwinds the stack of a simulated process that was killed during a disk operation.
 final class SimulatedCrash extends Error {
   private static final long serialVersionUID = 1L;
 

@@ -8,10 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/**
- * A {@link StorageMedium} backed by a simulated disk whose contents persist across process
- * restarts.
- */
+/// A [StorageMedium] backed by a simulated disk whose contents persist across process restarts.
 final class SimulatedDiskMedium implements StorageMedium {
   private static final int PAGE = 4096;
 
@@ -25,7 +22,7 @@ final class SimulatedDiskMedium implements StorageMedium {
     disk.writeUnit(new Prng(seed).split("unit").nextBoolean() ? PAGE : 1);
   }
 
-  /** Returns a medium for the same storage implementation on a new, empty disk. */
+  /// Returns a medium for the same storage implementation on a new, empty disk.
   SimulatedDiskMedium withEmptyDisk(long seed) {
     return new SimulatedDiskMedium(providerFactory, seed);
   }
@@ -35,9 +32,7 @@ final class SimulatedDiskMedium implements StorageMedium {
     return process(CrashPoint.NEVER);
   }
 
-  /**
-   * Starts a simulated process that will crash, or get an I/O error, at the given disk operation.
-   */
+  /// Starts a simulated process that will crash, or get an I/O error, at the given disk operation.
   StorageProvider process(CrashPoint crashPoint) {
     CrashingDisk process = new CrashingDisk(disk);
     process.arm(crashPoint);
@@ -45,7 +40,7 @@ final class SimulatedDiskMedium implements StorageMedium {
     return providerFactory.apply(process);
   }
 
-  /** Returns the disk view of the most recently started process. */
+  /// Returns the disk view of the most recently started process.
   CrashingDisk current() {
     return liveProcesses.getLast();
   }
@@ -75,10 +70,7 @@ final class SimulatedDiskMedium implements StorageMedium {
     powerCut(0);
   }
 
-  /**
-   * Cuts the power. Each unsynced sector and directory entry survives with probability {@code
-   * survival}.
-   */
+  /// Cuts the power. Each unsynced sector and directory entry survives with probability `survival`.
   void powerCut(double survival) {
     killAll();
     disk.powerCut(survival);

@@ -13,45 +13,40 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/**
- * Conformance tests for a storage implementation. Extend this class and implement {@code medium()}.
- *
- * <pre>{@code
- * class MyStorageTest extends StorageConformance {
- *   @Override
- *   protected StorageMedium medium() {
- *     return StorageMedium.onDisk(disk -> new MyStorage(disk, Path.of("/data")));
- *   }
- * }
- * }</pre>
- *
- * <p>For a storage built on {@link io.bowline.raft.disk.Disk}, the tests also inject a crash or I/O
- * error at every disk mutation. For any other storage, implement {@link StorageMedium} and declare
- * whether it survives process kills and power cuts; tests that do not apply are skipped with a
- * reason. All random choices use fixed seeds, so only failures of concurrent reads depend on
- * timing.
- *
- * <p>If the storage supports snapshots, the tests also compact the log and install snapshots while
- * another thread reads, and stop between publishing a snapshot and installing it. They accept a
- * storage that discards fewer entries than {@code compact} allows, or none.
- *
- * <p>Without {@code Disk}, the tests stop a storage only between calls. They then cannot detect a
- * write that takes two steps, and leaves an invalid log if the process dies between them.
- */
+/// Conformance tests for a storage implementation. Extend this class and implement `medium()`.
+///
+/// ```java
+/// class MyStorageTest extends StorageConformance {
+///   @Override
+///   protected StorageMedium medium() {
+///     return StorageMedium.onDisk(disk -> new MyStorage(disk, Path.of("/data")));
+///   }
+/// }
+/// ```
+///
+/// For a storage built on [io.bowline.raft.disk.Disk], the tests also inject a crash or I/O error
+/// at every disk mutation. For any other storage, implement [StorageMedium] and declare whether it
+/// survives process kills and power cuts; tests that do not apply are skipped with a reason. All
+/// random choices use fixed seeds, so only failures of concurrent reads depend on timing.
+///
+/// If the storage supports snapshots, the tests also compact the log and install snapshots while
+/// another thread reads, and stop between publishing a snapshot and installing it. They accept a
+/// storage that discards fewer entries than `compact` allows, or none.
+///
+/// Without `Disk`, the tests stop a storage only between calls. They then cannot detect a write
+/// that takes two steps, and leaves an invalid log if the process dies between them.
 public abstract class StorageConformance extends StorageSnapshotContract {
   private static final int MAX_DISK_OPERATIONS = 2_000;
   private static final int LARGE_ENTRY_BYTES = 24_000;
 
-  /**
-   * The number of the first disk mutation at which the recovery tests crash the workload. Later
-   * crashes follow every {@link #CRASH_POINT_STRIDE} mutations.
-   */
+  /// The number of the first disk mutation at which the recovery tests crash the workload. Later
+  /// crashes follow every [#CRASH_POINT_STRIDE] mutations.
   private static final int FIRST_CRASH_POINT = 8;
 
   private static final int CRASH_POINT_STRIDE = 15;
   private static final int CRASH_POINT_LIMIT = 80;
 
-  /** Creates the test instance; JUnit calls this once per test. */
+  /// Creates the test instance; JUnit calls this once per test.
   protected StorageConformance() {}
 
   private SimulatedDiskMedium disk(long seed) {
@@ -60,10 +55,8 @@ public abstract class StorageConformance extends StorageSnapshotContract {
     return ((SimulatedDiskMedium) medium).withEmptyDisk(seed);
   }
 
-  /**
-   * Exercises the storage with appends, term and vote writes, overwrites and a call to {@code
-   * idle()}, using enough data to need a second log file. Returns false at the first failed write.
-   */
+  /// Exercises the storage with appends, term and vote writes, overwrites and a call to `idle()`,
+  /// using enough data to need a second log file. Returns false at the first failed write.
   private static boolean runWorkload(StorageDriver storage) {
     return storage.trySave(new Ballot(1, StorageFixture.SELF)) == null
         && storage.tryAppend(TestEntries.commands(1, 1, 2, 100)) == null
@@ -79,10 +72,8 @@ public abstract class StorageConformance extends StorageSnapshotContract {
         && storage.tryAppend(TestEntries.commands(7, 3, 3, 40)) == null;
   }
 
-  /**
-   * Runs the workload up to the crash point. Returns {@code null} if the workload finishes without
-   * reaching it.
-   */
+  /// Runs the workload up to the crash point. Returns `null` if the workload finishes without
+  /// reaching it.
   private @Nullable StorageFixture runUntilCrash(long seed, CrashPoint crashPoint)
       throws StorageException {
     StorageFixture fixture = newFixture(disk(seed));
@@ -102,7 +93,7 @@ public abstract class StorageConformance extends StorageSnapshotContract {
     ((SimulatedDiskMedium) fixture.medium()).powerCut(survival);
   }
 
-  /** Asserts that a recovered storage accepts new entries and makes them durable. */
+  /// Asserts that a recovered storage accepts new entries and makes them durable.
   private static void requireUsable(StorageFixture fixture, StorageDriver storage, String scenario)
       throws StorageException {
     storage.saveNextTerm(null);
@@ -149,7 +140,7 @@ public abstract class StorageConformance extends StorageSnapshotContract {
     }
   }
 
-  /** After a write or fsync fails, every later write must fail too (durability.md rule D-e). */
+  /// After a write or fsync fails, every later write must fail too (durability.md rule D-e).
   @Test
   final void allWritesFailAfterWriteOrFsyncFailure() throws StorageException {
     int poisoned = 0;
@@ -180,10 +171,8 @@ public abstract class StorageConformance extends StorageSnapshotContract {
     assertTrue(poisoned > 0, "the storage never reported an injected write or fsync failure");
   }
 
-  /**
-   * Asserts that the storage rejects further writes after an I/O error. These writes are not added
-   * to the expected contents, because they must leave nothing on disk.
-   */
+  /// Asserts that the storage rejects further writes after an I/O error. These writes are not added
+  /// to the expected contents, because they must leave nothing on disk.
   private void assertWritesFail(StorageFixture fixture, StorageDriver storage, String scenario) {
     StorageDriver.Pending ballot = new StorageDriver.Pending(() -> {});
     storage.storage().saveBallot(new Ballot(9, StorageFixture.OTHER_PEER), ballot);
@@ -200,7 +189,7 @@ public abstract class StorageConformance extends StorageSnapshotContract {
         pending.awaitResult(patience(), what).failure(), what + " was reported as durable");
   }
 
-  /** Recovery also writes to the disk, so it must be restartable after a crash at any point. */
+  /// Recovery also writes to the disk, so it must be restartable after a crash at any point.
   @Test
   final void recoversFromCrashDuringRecovery() throws StorageException {
     for (int before = FIRST_CRASH_POINT; before < CRASH_POINT_LIMIT; before += CRASH_POINT_STRIDE) {
@@ -233,10 +222,8 @@ public abstract class StorageConformance extends StorageSnapshotContract {
     }
   }
 
-  /**
-   * Opens the storage and compares what it recovered with the expected contents. Returns false if
-   * the injected crash occurs while doing so.
-   */
+  /// Opens the storage and compares what it recovered with the expected contents. Returns false if
+  /// the injected crash occurs while doing so.
   private static boolean tryRecover(
       StorageFixture fixture, StorageProvider process, String scenario) throws StorageException {
     try {
@@ -247,10 +234,8 @@ public abstract class StorageConformance extends StorageSnapshotContract {
     }
   }
 
-  /**
-   * A storage must not serve recovered data that it failed to make durable (durability.md rules
-   * D-e, D-h).
-   */
+  /// A storage must not serve recovered data that it failed to make durable (durability.md rules
+  /// D-e, D-h).
   @Test
   final void openFailsWhenRecoveryCannotWrite() throws StorageException {
     int refused = 0;
@@ -303,10 +288,8 @@ public abstract class StorageConformance extends StorageSnapshotContract {
     }
   }
 
-  /**
-   * On a full disk, the storage must notify its listener and wait for free space, without failing a
-   * write or losing data (durability.md rule D-e).
-   */
+  /// On a full disk, the storage must notify its listener and wait for free space, without failing
+  /// a write or losing data (durability.md rule D-e).
   @Test
   final void fullDiskNotifiesListenerAndDelaysWrite() throws StorageException {
     StorageFixture fixture = newFixture(disk(1));

@@ -30,19 +30,19 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests the contract of each storage method in the absence of crashes. */
+/// Tests the contract of each storage method in the absence of crashes.
 abstract class StorageContract {
-  /** The default limit on the size of a command. */
+  /// The default limit on the size of a command.
   private static final int LARGE_ENTRY_BYTES = 4 << 20;
 
   private static final int CONCURRENT_APPENDS = 150;
 
   private final List<StorageMedium> media = new ArrayList<>();
 
-  /** Returns a new, empty medium for one storage. A test may call this several times. */
+  /// Returns a new, empty medium for one storage. A test may call this several times.
   protected abstract StorageMedium medium();
 
-  /** Returns the timeout for one write. The default is 10 seconds. */
+  /// Returns the timeout for one write. The default is 10 seconds.
   protected Duration patience() {
     return Duration.ofSeconds(10);
   }
@@ -61,7 +61,7 @@ abstract class StorageContract {
     media.forEach(StorageMedium::close);
   }
 
-  /** Bootstraps a storage and advances it to term 1, so that entries can be appended. */
+  /// Bootstraps a storage and advances it to term 1, so that entries can be appended.
   final StorageDriver bootstrapInTermOne(StorageFixture fixture) throws StorageException {
     StorageDriver storage = fixture.bootstrap();
     storage.saveNextTerm(StorageFixture.SELF);
@@ -307,7 +307,7 @@ abstract class StorageContract {
     }
   }
 
-  /** The storage contract allows other threads to read while a write is in flight. */
+  /// The storage contract allows other threads to read while a write is in flight.
   @Test
   final void readsSucceedDuringConcurrentWrites() throws Exception {
     StorageDriver storage = bootstrapInTermOne(newFixture());

@@ -10,10 +10,8 @@ import io.bowline.raft.protocol.Ballot;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that completed writes survive a process kill or power cut, and that overwritten entries
- * never reappear.
- */
+/// Tests that completed writes survive a process kill or power cut, and that overwritten entries
+/// never reappear.
 abstract class StorageCrashContract extends StorageIdentityContract {
   private static final int RANDOM_RUNS = 4;
 
@@ -48,9 +46,8 @@ abstract class StorageCrashContract extends StorageIdentityContract {
     }
   }
 
-  /**
-   * Raft paper §5.3: a node that has acknowledged an overwrite must not show the old entries again.
-   */
+  /// Raft paper §5.3: a node that has acknowledged an overwrite must not show the old entries
+  /// again.
   @Test
   final void overwrittenEntriesNeverReappear() throws StorageException {
     for (StopMode how : supportedStopModes(medium())) {
@@ -70,10 +67,8 @@ abstract class StorageCrashContract extends StorageIdentityContract {
     }
   }
 
-  /**
-   * A node may vote only once per term, so a saved term and vote must never be lost (Raft paper
-   * §5.2).
-   */
+  /// A node may vote only once per term, so a saved term and vote must never be lost (Raft paper
+  /// §5.2).
   @Test
   final void termAndVoteNeverRegress() throws StorageException {
     for (StopMode how : supportedStopModes(medium())) {
@@ -100,10 +95,8 @@ abstract class StorageCrashContract extends StorageIdentityContract {
     }
   }
 
-  /**
-   * Data read during recovery may exist only in the page cache, so recovery must make it durable
-   * (durability.md rule D-h).
-   */
+  /// Data read during recovery may exist only in the page cache, so recovery must make it durable
+  /// (durability.md rule D-h).
   @Test
   final void recoveredDataSurvivesPowerCut() throws StorageException {
     StorageMedium first = newFixture().medium();
@@ -119,10 +112,8 @@ abstract class StorageCrashContract extends StorageIdentityContract {
     }
   }
 
-  /**
-   * Crashes during an append, recovers, cuts the power and recovers again. Returns whether the
-   * crash point was reached.
-   */
+  /// Crashes during an append, recovers, cuts the power and recovers again. Returns whether the
+  /// crash point was reached.
   private boolean checkRecoveredDataIsDurable(CrashPoint crashPoint) throws StorageException {
     StorageFixture fixture = newFixture();
     StorageDriver storage = bootstrapInTermOne(fixture);
@@ -144,7 +135,7 @@ abstract class StorageCrashContract extends StorageIdentityContract {
     return triggered;
   }
 
-  /** Runs random histories of writes, snapshots, concurrent reads, crashes and restarts. */
+  /// Runs random histories of writes, snapshots, concurrent reads, crashes and restarts.
   @Test
   final void randomOperationsAndRestartsMatchModel() throws StorageException {
     for (int seed = 1; seed <= RANDOM_RUNS; seed++) {

@@ -19,10 +19,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
-/**
- * Opens one group's storage across restarts and crashes, and checks its contents against a {@link
- * StorageModel}.
- */
+/// Opens one group's storage across restarts and crashes, and checks its contents against a
+/// [StorageModel].
 final class StorageFixture {
   static final ClusterId CLUSTER = ClusterId.of("conformance");
   static final GroupId GROUP = GroupId.of("kit");
@@ -59,32 +57,28 @@ final class StorageFixture {
     return bootstrap(medium.process());
   }
 
-  /** Creates the storage and marks its bootstrap as complete. */
+  /// Creates the storage and marks its bootstrap as complete.
   StorageDriver bootstrap(StorageProvider process) throws StorageException {
     StorageDriver storage = createFresh(process);
     completeBootstrap(storage.storage());
     return storage;
   }
 
-  /** Creates the storage in the state of a new node whose group has not formed yet. */
+  /// Creates the storage in the state of a new node whose group has not formed yet.
   StorageDriver createFresh(StorageProvider process) throws StorageException {
     return newDriver(process.bootstrap(CLUSTER, GROUP, NODE, INITIAL, random));
   }
 
-  /**
-   * Records in the storage that its group has formed, unless that is already recorded. A storage
-   * accepts no entries or votes before then.
-   */
+  /// Records in the storage that its group has formed, unless that is already recorded. A storage
+  /// accepts no entries or votes before then.
   static void completeBootstrap(RaftStorage storage) throws StorageException {
     if (!storage.identity().founding().isComplete()) {
       storage.saveFounding(Founding.complete(bootstrapMembership(storage)));
     }
   }
 
-  /**
-   * Returns an initial membership of this replica and one peer, each with its incarnation (the ID
-   * of its data directory).
-   */
+  /// Returns an initial membership of this replica and one peer, each with its incarnation (the ID
+  /// of its data directory).
   static Membership bootstrapMembership(RaftStorage storage) {
     return INITIAL
         .naming(NODE, storage.identity().incarnation())
@@ -107,17 +101,15 @@ final class StorageFixture {
     return new StorageDriver(storage, model, dead, timeout);
   }
 
-  /**
-   * Asserts that the recovered storage holds every completed write, plus at most some or all of the
-   * interrupted one. Later checks then expect the recovered contents.
-   */
+  /// Asserts that the recovered storage holds every completed write, plus at most some or all of
+  /// the interrupted one. Later checks then expect the recovered contents.
   void assertValidRecovery(StorageDriver storage, String scenario) throws StorageException {
     List<EncodedEntry> found = storage.readAll();
     assertNull(model.findViolation(found, storage.storage().ballot()), scenario);
     model.adoptRecoveredState(found, storage.storage().ballot());
   }
 
-  /** Reopens the storage and asserts that it recovered every completed write. */
+  /// Reopens the storage and asserts that it recovered every completed write.
   StorageDriver recover(String scenario) throws StorageException {
     StorageDriver storage = resume();
     assertValidRecovery(storage, scenario);

@@ -23,19 +23,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 
-/**
- * Makes a random sequence of the calls that a node could make, and compares everything that the
- * storage reports with what it was given.
- *
- * <p>The sequence obeys Raft, so that it cannot fail a correct storage. It overwrites only entries
- * above the commit index, compacts only up to a published snapshot, and never gives two entries the
- * same index and term. The seed determines the sequence, but not the timing of concurrent reads.
- */
+/// Makes a random sequence of the calls that a node could make, and compares everything that the
+/// storage reports with what it was given.
+///
+/// The sequence obeys Raft, so that it cannot fail a correct storage. It overwrites only entries
+/// above the commit index, compacts only up to a published snapshot, and never gives two entries
+/// the same index and term. The seed determines the sequence, but not the timing of concurrent
+/// reads.
 final class StorageHistory {
   private static final int STEPS = 150;
   private static final int REPORTED_STEPS = 8;
 
-  /** More entries than a storage is likely to scan or delete at once. */
+  /// More entries than a storage is likely to scan or delete at once.
   private static final int LONG_LOG_ENTRIES = 12_000;
 
   private final StorageFixture fixture;
@@ -47,7 +46,7 @@ final class StorageHistory {
   private final Map<Incarnation, BootId> peerBootIds = new HashMap<>();
   private final List<String> steps = new ArrayList<>();
 
-  /** Terms up to the saved one that have no entries yet. */
+  /// Terms up to the saved one that have no entries yet.
   private final TreeSet<Long> unusedTerms = new TreeSet<>();
 
   private StorageDriver driver;
@@ -60,7 +59,7 @@ final class StorageHistory {
     this.reader = new ConcurrentLogReader(random.split("reader"), patience);
   }
 
-  /** Runs the history. A failure names the seed and the last steps. */
+  /// Runs the history. A failure names the seed and the last steps.
   void run(boolean endsWithLongLog) {
     try (reader) {
       for (int step = 0; step < STEPS; step++) {
@@ -103,7 +102,7 @@ final class StorageHistory {
     return driver.storage();
   }
 
-  /** Returns a random index from the commit index to the last index. */
+  /// Returns a random index from the commit index to the last index.
   private long indexFromCommit() {
     return random.nextLong(log.commitIndex(), log.lastIndex() + 1);
   }
@@ -118,7 +117,7 @@ final class StorageHistory {
     }
   }
 
-  /** Skips a term at times, so that a later overwrite can have a lower term than the old entry. */
+  /// Skips a term at times, so that a later overwrite can have a lower term than the old entry.
   private void raiseTerm() {
     long term = fixture.model().ballot().term() + (random.chance(0.05) ? 1L << 32 : 1);
     unusedTerms.add(term);
@@ -133,7 +132,7 @@ final class StorageHistory {
     driver.save(ballot);
   }
 
-  /** Chooses the term of an entry that follows {@code index}, and saves that term if it is new. */
+  /// Chooses the term of an entry that follows `index`, and saves that term if it is new.
   private long termAfter(long index) {
     long previous = log.idAt(index).term();
     if (previous > 0 && index == log.lastIndex() && random.chance(0.7)) {
@@ -157,7 +156,7 @@ final class StorageHistory {
     assertEquals(peerBootIds, storage().remembered(), "remembered()");
   }
 
-  /** Appends up to three batches. Each may overwrite entries, and may span two terms. */
+  /// Appends up to three batches. Each may overwrite entries, and may span two terms.
   private void append() {
     long oldLast = log.lastIndex();
     List<EntryBatch> batches = new ArrayList<>();
@@ -182,7 +181,7 @@ final class StorageHistory {
     log.append(TestEntries.random(first, count, maxBytes, timeAfter(after), random));
   }
 
-  /** Returns a time in nanoseconds since 1970, which needs all the digits of a long. */
+  /// Returns a time in nanoseconds since 1970, which needs all the digits of a long.
   private long timeAfter(long index) {
     return Math.max(log.timeAt(index), 1_700_000_000_000_000_000L) + random.nextInt(1_000_000);
   }
@@ -192,7 +191,7 @@ final class StorageHistory {
     driver.complete("an append", done -> storage().append(batches, log.commitIndex(), done));
   }
 
-  /** Commits and publishes a snapshot at {@code index}, and compacts up to it or less far. */
+  /// Commits and publishes a snapshot at `index`, and compacts up to it or less far.
   private void compact(long index, boolean crashes) throws IOException {
     log.commit(index);
     if (index > (snapshots.isEmpty() ? 0 : snapshots.getLast().last().index())) {
@@ -213,7 +212,7 @@ final class StorageHistory {
     }
   }
 
-  /** Installs a snapshot that conflicts with an uncommitted entry, or lies beyond the log. */
+  /// Installs a snapshot that conflicts with an uncommitted entry, or lies beyond the log.
   private void installSnapshot() throws IOException {
     long after = random.nextBoolean() ? indexFromCommit() : log.lastIndex();
     long skipped = random.nextBoolean() ? 0 : random.logUniform(1, 1L << 34);
@@ -240,7 +239,7 @@ final class StorageHistory {
     return snapshot;
   }
 
-  /** Crashes inside the call if the medium is a simulated disk, and otherwise stops before it. */
+  /// Crashes inside the call if the medium is a simulated disk, and otherwise stops before it.
   private void crashDuring(Runnable call) throws IOException {
     if (!(fixture.medium() instanceof SimulatedDiskMedium disk)) {
       steps.add("stop before that call");
@@ -266,10 +265,8 @@ final class StorageHistory {
     compact(log.lastIndex() - 100, false);
   }
 
-  /**
-   * Leaves only a snapshot from before the log's start, as if the newer ones were corrupt. The
-   * storage may refuse to open, but must not fall back to that snapshot and drop its entries.
-   */
+  /// Leaves only a snapshot from before the log's start, as if the newer ones were corrupt. The
+  /// storage may refuse to open, but must not fall back to that snapshot and drop its entries.
   private void loseNewestSnapshots() throws IOException {
     if (snapshots.isEmpty()) {
       return;

@@ -23,15 +23,13 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that a storage persists its bootstrap state, its boot IDs (a counter and nonce for each
- * start), and whether it is fenced, that is, barred from further use (identity.md rules 1 to 6, 11,
- * 12).
- */
+/// Tests that a storage persists its bootstrap state, its boot IDs (a counter and nonce for each
+/// start), and whether it is fenced, that is, barred from further use (identity.md rules 1 to 6,
+/// 11, 12).
 abstract class StorageIdentityContract extends StorageContract {
   private static final Incarnation PEER_INCARNATION = StorageFixture.OTHER_PEER.incarnation();
 
-  /** The ways in which a process can stop. */
+  /// The ways in which a process can stop.
   enum StopMode {
     CLOSE,
     KILL,
@@ -57,10 +55,8 @@ abstract class StorageIdentityContract extends StorageContract {
     }
   }
 
-  /**
-   * A replica must not store a term, vote or entry until its bootstrap is complete (durability.md
-   * rule O2).
-   */
+  /// A replica must not store a term, vote or entry until its bootstrap is complete (durability.md
+  /// rule O2).
   @Test
   final void rejectsWritesUntilBootstrapIsComplete() throws StorageException {
     StorageFixture fixture = newFixture();
@@ -91,10 +87,8 @@ abstract class StorageIdentityContract extends StorageContract {
         "appending must fail before bootstrap is complete");
   }
 
-  /**
-   * A storage records its progress in forming a new group (bootstrap). Each step must be durable
-   * when its call returns, and the result cannot be changed once bootstrap is complete.
-   */
+  /// A storage records its progress in forming a new group (bootstrap). Each step must be durable
+  /// when its call returns, and the result cannot be changed once bootstrap is complete.
   @Test
   final void bootstrapStateSurvivesRestart() throws StorageException {
     for (StopMode how : supportedStopModes(medium())) {
@@ -117,9 +111,7 @@ abstract class StorageIdentityContract extends StorageContract {
     }
   }
 
-  /**
-   * A node stores each peer's boot ID to detect a peer whose data was restored from an old copy.
-   */
+  /// A node stores each peer's boot ID to detect a peer whose data was restored from an old copy.
   @Test
   final void peerBootIdsSurviveRestart() throws StorageException {
     for (StopMode how : supportedStopModes(medium())) {
@@ -155,7 +147,7 @@ abstract class StorageIdentityContract extends StorageContract {
     assertFalse(storage.remembered().containsKey(evicted), "the evicted peer is still stored");
   }
 
-  /** A replica that forgot that it is joining could bootstrap a second group. */
+  /// A replica that forgot that it is joining could bootstrap a second group.
   @Test
   final void joiningStateSurvivesRestart() throws StorageException {
     StorageFixture fixture = newFixture();
@@ -179,10 +171,8 @@ abstract class StorageIdentityContract extends StorageContract {
     }
   }
 
-  /**
-   * Each start needs a random nonce. The restart counter alone cannot reveal data restored from an
-   * old copy, because restarting the copy raises its counter too.
-   */
+  /// Each start needs a random nonce. The restart counter alone cannot reveal data restored from an
+  /// old copy, because restarting the copy raises its counter too.
   @Test
   final void eachBootRecordsUniqueNonce() throws StorageException {
     StorageFixture fixture = newFixture();

@@ -7,11 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reference model of a storage: a list of entries, the term and vote, and at most one write in
- * flight. After a crash, any prefix of the in-flight write may be present, including none or all of
- * it.
- */
+/// Reference model of a storage: a list of entries, the term and vote, and at most one write in
+/// flight. After a crash, any prefix of the in-flight write may be present, including none or all
+/// of it.
 final class StorageModel {
   private List<EncodedEntry> log = new ArrayList<>();
   private Ballot ballot = Ballot.NONE;
@@ -38,7 +36,7 @@ final class StorageModel {
     pendingBallot = next;
   }
 
-  /** Marks the in-flight write as durable. */
+  /// Marks the in-flight write as durable.
   void completed() {
     if (pendingAppend != null) {
       log = logAfterAppending(pendingAppend, Integer.MAX_VALUE);
@@ -50,10 +48,7 @@ final class StorageModel {
     }
   }
 
-  /**
-   * Returns the log that results from appending only the first {@code entries} entries of the
-   * batches.
-   */
+  /// Returns the log that results from appending only the first `entries` entries of the batches.
   private List<EncodedEntry> logAfterAppending(List<EntryBatch> batches, int entries) {
     List<EncodedEntry> after = new ArrayList<>(log);
     int left = entries;
@@ -69,7 +64,7 @@ final class StorageModel {
     return after;
   }
 
-  /** Returns why the recovered state is invalid, or {@code null} if it is valid. */
+  /// Returns why the recovered state is invalid, or `null` if it is valid.
   @Nullable String findViolation(List<EncodedEntry> found, Ballot foundBallot) {
     if (!foundBallot.equals(ballot) && !foundBallot.equals(pendingBallot)) {
       return "recovered "
@@ -113,10 +108,8 @@ final class StorageModel {
     return index > entries.size() ? "nothing" : entries.get(index - 1).toString();
   }
 
-  /**
-   * Makes the recovered log, term and vote the expected contents from now on. Recovery must make
-   * what it finds durable, so no later crash may lose it (durability.md rule D-h).
-   */
+  /// Makes the recovered log, term and vote the expected contents from now on. Recovery must make
+  /// what it finds durable, so no later crash may lose it (durability.md rule D-h).
   void adoptRecoveredState(List<EncodedEntry> found, Ballot foundBallot) {
     log = new ArrayList<>(found);
     ballot = foundBallot;

@@ -15,14 +15,14 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests how the log is compacted and replaced by snapshots. */
+/// Tests how the log is compacted and replaced by snapshots.
 abstract class StorageSnapshotContract extends StorageCrashContract {
-  /** Large enough that the log fills several files, if the storage discards only whole files. */
+  /// Large enough that the log fills several files, if the storage discards only whole files.
   private static final int ENTRY_BYTES = 24_000;
 
   private static final long LEADER_TERM = 3;
 
-  /** The log with which each test starts: entries 1 to 5 of term 1, and 6 to 12 of term 2. */
+  /// The log with which each test starts: entries 1 to 5 of term 1, and 6 to 12 of term 2.
   private static final EntryBatch LOG =
       EntryBatch.join(
           List.of(
@@ -32,11 +32,11 @@ abstract class StorageSnapshotContract extends StorageCrashContract {
               TestEntries.one(10, 2, EntryType.MEMBERSHIP, StorageFixture.INITIAL.encode()),
               TestEntries.commands(11, 2, 2, ENTRY_BYTES)));
 
-  /** Snapshots that {@link #LOG} lacks: beyond its end, with a higher term, with a lower one. */
+  /// Snapshots that [#LOG] lacks: beyond its end, with a higher term, with a lower one.
   private static final List<EntryId> LEADER_SNAPSHOTS =
       List.of(new EntryId(1L << 33, LEADER_TERM), new EntryId(8, LEADER_TERM), new EntryId(8, 1));
 
-  /** The log must start with the term of the last discarded entry, whichever term follows it. */
+  /// The log must start with the term of the last discarded entry, whichever term follows it.
   @Test
   final void compactionKeepsLaterEntries() throws IOException {
     for (StopMode how : supportedStopModes(medium())) {
@@ -66,7 +66,7 @@ abstract class StorageSnapshotContract extends StorageCrashContract {
     }
   }
 
-  /** The node reads concurrently with compaction and installs, and halts if a read throws. */
+  /// The node reads concurrently with compaction and installs, and halts if a read throws.
   @Test
   final void readBelowLogStartIsEmpty() throws IOException {
     StorageFixture fixture = newFixture();
@@ -97,7 +97,7 @@ abstract class StorageSnapshotContract extends StorageCrashContract {
     }
   }
 
-  /** Raft paper §7: a follower discards its whole log if it lacks the snapshot's last entry. */
+  /// Raft paper §7: a follower discards its whole log if it lacks the snapshot's last entry.
   @Test
   final void installedSnapshotReplacesWholeLog() throws IOException {
     for (StopMode how : supportedStopModes(medium())) {
@@ -113,7 +113,7 @@ abstract class StorageSnapshotContract extends StorageCrashContract {
     }
   }
 
-  /** A process may stop after it has published the leader's snapshot, but before the install. */
+  /// A process may stop after it has published the leader's snapshot, but before the install.
   @Test
   final void resumeDiscardsLogThatLacksNewestSnapshot() throws IOException {
     for (StopMode how : supportedStopModes(medium())) {
@@ -134,7 +134,7 @@ abstract class StorageSnapshotContract extends StorageCrashContract {
     }
   }
 
-  /** Asserts that no old entry follows the snapshot, and that new entries survive a restart. */
+  /// Asserts that no old entry follows the snapshot, and that new entries survive a restart.
   private static void assertContinuesAfter(
       StorageFixture fixture, StorageDriver driver, SnapshotMeta snapshot, StopMode how)
       throws StorageException {
@@ -151,7 +151,7 @@ abstract class StorageSnapshotContract extends StorageCrashContract {
     assertHolds(reopened, appended);
   }
 
-  /** Bootstraps a storage that holds {@link #LOG}. */
+  /// Bootstraps a storage that holds [#LOG].
   private static StorageDriver withLog(StorageFixture fixture) throws StorageException {
     StorageDriver driver = fixture.bootstrap();
     driver.save(new Ballot(LEADER_TERM, StorageFixture.OTHER_PEER));
@@ -170,7 +170,7 @@ abstract class StorageSnapshotContract extends StorageCrashContract {
     return driver.publishSnapshot(last, TestEntries.time(last.index(), last.term()));
   }
 
-  /** Appends two entries without updating the model, whose log always starts at index 1. */
+  /// Appends two entries without updating the model, whose log always starts at index 1.
   private static EntryBatch appendAfter(StorageDriver driver, EntryId last)
       throws StorageException {
     EntryBatch batch = TestEntries.commands(last.index() + 1, LEADER_TERM, 2, 50);

@@ -11,12 +11,10 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Creates log entries whose payloads are derived from their index and term, so that tests can
- * recompute the expected bytes instead of storing them.
- */
+/// Creates log entries whose payloads are derived from their index and term, so that tests can
+/// recompute the expected bytes instead of storing them.
 final class TestEntries {
-  /** An entry's ID and its encoded frame, including the header. */
+  /// An entry's ID and its encoded frame, including the header.
   record EncodedEntry(EntryId id, ByteBuffer frame) {
     @Override
     public String toString() {
@@ -28,7 +26,7 @@ final class TestEntries {
 
   private TestEntries() {}
 
-  /** Returns {@code count} commands of one term, each with a payload of length {@code bytes}. */
+  /// Returns `count` commands of one term, each with a payload of length `bytes`.
   static EntryBatch commands(long first, long term, int count, int bytes) {
     EntryBatch.Builder builder =
         EntryBatch.builder(
@@ -39,14 +37,14 @@ final class TestEntries {
     return builder.build();
   }
 
-  /** Returns a batch with a single entry of the given type. */
+  /// Returns a batch with a single entry of the given type.
   static EntryBatch one(long index, long term, EntryType type, byte[] payload) {
     return EntryBatch.builder(new EntryId(index, term), 1, payload.length, time(index, term))
         .add(type, payload)
         .build();
   }
 
-  /** Returns entries of one term and time, with random types and sizes. */
+  /// Returns entries of one term and time, with random types and sizes.
   static EntryBatch random(EntryId first, int count, int maxBytes, long time, Prng random) {
     EntryType[] types = new EntryType[count];
     byte[][] payloads = new byte[count][];
@@ -72,7 +70,7 @@ final class TestEntries {
     return builder.build();
   }
 
-  /** Returns the timestamp to store in a test entry. It increases with the term and index. */
+  /// Returns the timestamp to store in a test entry. It increases with the term and index.
   static long time(long index, long term) {
     return term * 1_000_000_000L + index * 1_000;
   }
@@ -89,7 +87,7 @@ final class TestEntries {
     return payload;
   }
 
-  /** Returns a valid payload for the entry type. */
+  /// Returns a valid payload for the entry type.
   static byte[] payloadOf(EntryType type, long index, long term) {
     return switch (type) {
       case COMMAND -> payload(index, term, 40);
@@ -101,7 +99,7 @@ final class TestEntries {
     };
   }
 
-  /** Splits a batch into its individual entries. */
+  /// Splits a batch into its individual entries.
   static List<EncodedEntry> of(EntryBatch batch) {
     List<EncodedEntry> entries = new ArrayList<>(batch.count());
     if (batch.isEmpty()) {
@@ -117,7 +115,7 @@ final class TestEntries {
     return entries;
   }
 
-  /** Returns the encoded bytes of all entries in the batch, including their headers. */
+  /// Returns the encoded bytes of all entries in the batch, including their headers.
   static ByteBuffer bytes(EntryBatch batch) {
     ByteBuffer all = ByteBuffer.allocate(Math.toIntExact(batch.byteLength()));
     batch.writeTo(all::put);

@@ -25,19 +25,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.opentest4j.TestAbortedException;
 
-/**
- * Tests recovery from long faults. One test runs real hosts on the transport, to find the mistakes
- * that no other test names.
- *
- * <p>In that test, a seed orders the faults and picks their hosts. After each fault, every member
- * of each group must lead in turn while the others catch up, which uses every stream in both
- * directions.
- */
+/// Tests recovery from long faults. One test runs real hosts on the transport, to find the mistakes
+/// that no other test names.
+///
+/// In that test, a seed orders the faults and picks their hosts. After each fault, every member of
+/// each group must lead in turn while the others catch up, which uses every stream in both
+/// directions.
 abstract class TransportClusterContract extends TransportHostMessageContract {
-  /** Disks and elections need this much time, however fast the transport is. */
+  /// Disks and elections need this much time, however fast the transport is.
   private static final Duration MIN_PATIENCE = Duration.ofSeconds(10);
 
-  /** More than the log that a leader retains. */
+  /// More than the log that a leader retains.
   private static final int BURST_BYTES = 10 << 20;
 
   private enum Fault {
@@ -113,7 +111,7 @@ abstract class TransportClusterContract extends TransportHostMessageContract {
         "a peer was not dialled again after a long absence: retry for ever, with a short backoff");
   }
 
-  /** Injects the faults of one seed. */
+  /// Injects the faults of one seed.
   private final class FaultRun {
     private final TransportTestCluster cluster;
     private final TransportTestLoad load;
@@ -214,7 +212,7 @@ abstract class TransportClusterContract extends TransportHostMessageContract {
       runLoad(2);
     }
 
-    /** Sends calls for the given number of hundredths of the patience. */
+    /// Sends calls for the given number of hundredths of the patience.
     private void runLoad(int hundredths) {
       for (int i = 0; i < 2 * hundredths; i++) {
         load.sendMixedCalls();

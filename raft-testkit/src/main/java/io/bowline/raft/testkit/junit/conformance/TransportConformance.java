@@ -29,34 +29,32 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Conformance tests for a transport implementation. Extend this class and implement {@code create}.
- *
- * <pre>{@code
- * class MyTransportTest extends TransportConformance {
- *   @Override
- *   protected Transport create(@Nullable String address) {
- *     return new MyTransport(address == null ? "127.0.0.1:0" : address);
- *   }
- * }
- * }</pre>
- *
- * <p>The tests send every kind of Raft message, handshake message, client request, reply and
- * refusal, and compare every field. A transport may omit only {@code SnapshotReply.window} and
- * {@code HeartbeatReply.declinesLeadership}. Run the tests after each upgrade, because a release
- * may add a kind or a field. The client tests are skipped unless the transport implements {@link
- * ClientTransportProvider}.
- *
- * <p>The transport interface permits lost, delayed and duplicated messages. These tests are
- * stricter: they tolerate such faults only when a connection breaks or a queue is full, and require
- * the transport to report the drops that it knows about. They simulate slow peers and broken
- * connections with a {@link Cable} proxy.
- *
- * <p>One test runs three real hosts on the transport for about 30 seconds, with faults in a random
- * order. If it fails, repeat that order with the system property {@code bowline.seed}. That test
- * has the tag {@code slow}, as do those that wait for a dial to time out, for an absent peer, or
- * for a stalled peer to count as silent. The tests need a heap of 768 MiB.
- */
+/// Conformance tests for a transport implementation. Extend this class and implement `create`.
+///
+/// ```java
+/// class MyTransportTest extends TransportConformance {
+///   @Override
+///   protected Transport create(@Nullable String address) {
+///     return new MyTransport(address == null ? "127.0.0.1:0" : address);
+///   }
+/// }
+/// ```
+///
+/// The tests send every kind of Raft message, handshake message, client request, reply and refusal,
+/// and compare every field. A transport may omit only `SnapshotReply.window` and
+/// `HeartbeatReply.declinesLeadership`. Run the tests after each upgrade, because a release may add
+/// a kind or a field. The client tests are skipped unless the transport implements
+/// [ClientTransportProvider].
+///
+/// The transport interface permits lost, delayed and duplicated messages. These tests are stricter:
+/// they tolerate such faults only when a connection breaks or a queue is full, and require the
+/// transport to report the drops that it knows about. They simulate slow peers and broken
+/// connections with a [Cable] proxy.
+///
+/// One test runs three real hosts on the transport for about 30 seconds, with faults in a random
+/// order. If it fails, repeat that order with the system property `bowline.seed`. That test has the
+/// tag `slow`, as do those that wait for a dial to time out, for an absent peer, or for a stalled
+/// peer to count as silent. The tests need a heap of 768 MiB.
 public abstract class TransportConformance extends TransportClusterContract {
   private static final int CHUNK_BYTES = 16 << 10;
   private static final int LARGE_REPLIES = 96;
@@ -64,7 +62,7 @@ public abstract class TransportConformance extends TransportClusterContract {
   private static final int STALL_AFTER_BYTES = 256 << 10;
   private static final Duration MAX_ANSWER_AGE = Duration.ofMinutes(1);
 
-  /** Creates the test instance; JUnit calls this once per test. */
+  /// Creates the test instance; JUnit calls this once per test.
   protected TransportConformance() {}
 
   @Test
@@ -367,7 +365,7 @@ public abstract class TransportConformance extends TransportClusterContract {
     awaitEntriesFlow(n1, n2, "after reset() of a full stream");
   }
 
-  /** Sends an entry that would not fit in the rest of a full queue, and waits for it. */
+  /// Sends an entry that would not fit in the rest of a full queue, and waits for it.
   private void awaitEntriesFlow(TransportTestHost from, TransportTestHost to, String when) {
     Message later = append(from, TestEntries.commands(2, 1, 1, 2 * CHUNK_BYTES));
     awaitUntil("send() accepts entries for " + to.id + " " + when, () -> from.send(to, later));
@@ -376,7 +374,7 @@ public abstract class TransportConformance extends TransportClusterContract {
         () -> to.appends().stream().anyMatch(one -> one.entries().firstIndex() == 2));
   }
 
-  /** Sends on a stalled stream. The queue drains until the network's buffers are full too. */
+  /// Sends on a stalled stream. The queue drains until the network's buffers are full too.
   private void fillQueueAndNetwork(TransportTestHost from, TransportTestHost to) {
     Message chunk = append(from, TestEntries.commands(1, 1, 1, CHUNK_BYTES));
     for (long bytes = 0; await(() -> from.send(to, chunk), aWhile()); bytes += CHUNK_BYTES) {
@@ -492,7 +490,7 @@ public abstract class TransportConformance extends TransportClusterContract {
     client.close();
   }
 
-  /** Returns a client whose first request has reached a new host. */
+  /// Returns a client whose first request has reached a new host.
   private TransportTestClient connectClient() throws IOException {
     TransportTestClient client = newClient();
     awaitUntil("the client connects", () -> client.send(1));
@@ -500,10 +498,8 @@ public abstract class TransportConformance extends TransportClusterContract {
     return client;
   }
 
-  /**
-   * Sends until the transport rejects a message. Returns false if it accepts everything up to the
-   * queue limit.
-   */
+  /// Sends until the transport rejects a message. Returns false if it accepts everything up to the
+  /// queue limit.
   private boolean fillSendQueue(TransportTestHost from, TransportTestHost to, List<Long> accepted) {
     EntryBatch chunk = TestEntries.commands(1, 1, 1, CHUNK_BYTES);
     long maxMessages = mostBytesThatWait() / CHUNK_BYTES;
@@ -517,9 +513,7 @@ public abstract class TransportConformance extends TransportClusterContract {
     return false;
   }
 
-  /**
-   * Returns the commit indexes of the received appends, which this test uses as sequence numbers.
-   */
+  /// Returns the commit indexes of the received appends, which this test uses as sequence numbers.
   private static List<Long> receivedCommitIndexes(TransportTestHost peer) {
     return peer.appends().stream().map(Message.AppendEntries::commit).toList();
   }

@@ -18,14 +18,14 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Tests message delivery between two hosts that accept each other's handshake. */
+/// Tests message delivery between two hosts that accept each other's handshake.
 abstract class TransportDeliveryContract extends TransportEncodingContract {
   private static final int HEARTBEATS = 2_000;
   private static final int APPENDS = 300;
   private static final int SENDERS = 4;
   private static final int HEARTBEATS_PER_SENDER = 400;
 
-  /** Allocates the entry on first use, and only once however many transports are tested. */
+  /// Allocates the entry on first use, and only once however many transports are tested.
   private static final class LargestEntry {
     static final EntryBatch BATCH =
         TestEntries.one(1, 1, EntryType.COMMAND, new byte[Frame.MAX_PAYLOAD_BYTES]);
@@ -72,10 +72,8 @@ abstract class TransportDeliveryContract extends TransportEncodingContract {
     return batches(peer).stream().map(EntryBatch::firstIndex).toList();
   }
 
-  /**
-   * The message size limit only controls how a sender splits entries into batches. A receiver must
-   * accept a single entry that is larger than its own limit.
-   */
+  /// The message size limit only controls how a sender splits entries into batches. A receiver must
+  /// accept a single entry that is larger than its own limit.
   @Test
   final void singleEntryAbovePeerBatchLimitIsDelivered() throws IOException {
     TransportTestHost n1 = start("n1").openGroup();
@@ -139,10 +137,8 @@ abstract class TransportDeliveryContract extends TransportEncodingContract {
     }
   }
 
-  /**
-   * Returns the sequence numbers (rounds) of the heartbeats that the peer received. Omits round 0,
-   * which the test may send several times while waiting for the connection.
-   */
+  /// Returns the sequence numbers (rounds) of the heartbeats that the peer received. Omits round 0,
+  /// which the test may send several times while waiting for the connection.
   private static List<Long> roundsAfterSetup(TransportTestHost peer) {
     return peer.rounds().stream().filter(round -> round > 0).toList();
   }

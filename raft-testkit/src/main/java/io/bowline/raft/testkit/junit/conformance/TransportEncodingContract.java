@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
-/** Tests that each of the {@link TransportSamples} arrives with all its fields. */
+/// Tests that each of the [TransportSamples] arrives with all its fields.
 abstract class TransportEncodingContract extends TransportTestBase {
   @Test
   final void messagesArriveUnchangedWithCorrectSender() throws IOException {
@@ -47,7 +47,7 @@ abstract class TransportEncodingContract extends TransportTestBase {
     }
   }
 
-  /** Works around {@link EntryBatch}, which is compared by identity. */
+  /// Works around [EntryBatch], which is compared by identity.
   private static Object comparable(Message message) {
     return message instanceof Message.AppendEntries m
         ? List.of(
@@ -122,13 +122,13 @@ abstract class TransportEncodingContract extends TransportTestBase {
     client.close();
   }
 
-  /** Waits for the element that follows the first {@code count} of a growing list. */
+  /// Waits for the element that follows the first `count` of a growing list.
   private <T> T awaitNext(Supplier<List<T>> received, int count, Object sent) {
     awaitUntil(sent + " arrives", () -> received.get().size() > count);
     return received.get().get(count);
   }
 
-  /** Compares in pairs, so that a failure shows only the element that differs. */
+  /// Compares in pairs, so that a failure shows only the element that differs.
   private static <T> void assertSameElements(List<T> sent, List<T> received, Comparator<T> byId) {
     List<T> expected = sent.stream().sorted(byId).toList();
     List<T> actual = received.stream().sorted(byId).toList();

@@ -12,7 +12,7 @@ import java.io.IOException;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Tests of {@link Transport#sendHostMessage}; skipped if the transport does not support it. */
+/// Tests of [Transport#sendHostMessage]; skipped if the transport does not support it.
 abstract class TransportHostMessageContract extends TransportIdentityContract {
   @Test
   final void hostMessageNeedsNoHandshakeAndIdentifiesSender() throws IOException {

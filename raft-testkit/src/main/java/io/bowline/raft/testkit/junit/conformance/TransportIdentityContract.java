@@ -18,11 +18,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that each stream is bound to one replica (identity.md rules 5, 12, 15). Handshake messages
- * arrive in order, no Raft message is delivered before the host has accepted the peer's handshake,
- * and a message never reaches a replica with the same node ID but a different data directory.
- */
+/// Tests that each stream is bound to one replica (identity.md rules 5, 12, 15). Handshake messages
+/// arrive in order, no Raft message is delivered before the host has accepted the peer's handshake,
+/// and a message never reaches a replica with the same node ID but a different data directory.
 abstract class TransportIdentityContract extends TransportDeliveryContract {
   private static final long SECOND_INCARNATION = 2;
 
@@ -75,10 +73,8 @@ abstract class TransportIdentityContract extends TransportDeliveryContract {
     }
   }
 
-  /**
-   * Returns the first event in which the host either accepted a peer's handshake or received a Raft
-   * message.
-   */
+  /// Returns the first event in which the host either accepted a peer's handshake or received a
+  /// Raft message.
   private static TransportTestHost.Event firstAdmissionOrMessage(TransportTestHost host) {
     return host.events().stream()
         .filter(t ->
@@ -226,7 +222,7 @@ abstract class TransportIdentityContract extends TransportDeliveryContract {
     awaitRejectionLoggedOnBothSides("invalid term");
   }
 
-  /** The host admits asynchronously, so the stream may have been replaced by then. */
+  /// The host admits asynchronously, so the stream may have been replaced by then.
   @Test
   final void admitOnClosedStreamKeepsItsSuccessor() throws IOException {
     TransportTestHost n1 = start("n1").openGroup();

@@ -26,14 +26,11 @@ import io.bowline.raft.transport.ReplicaState;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * Valid samples of everything that a transport carries.
- *
- * <p>The values expose the usual mistakes of an encoder. Numbers need more than 32 bits, and differ
- * within a record. Each flag is both set and clear, and each optional field both present and
- * absent. {@code TransportSamplesTest} fails when a release adds a kind or a field without a
- * sample.
- */
+/// Valid samples of everything that a transport carries.
+///
+/// The values expose the usual mistakes of an encoder. Numbers need more than 32 bits, and differ
+/// within a record. Each flag is both set and clear, and each optional field both present and
+/// absent. `TransportSamplesTest` fails when a release adds a kind or a field without a sample.
 final class TransportSamples {
   static final GroupId OTHER_GROUP = GroupId.of("other");
 
@@ -47,13 +44,13 @@ final class TransportSamples {
 
   private TransportSamples() {}
 
-  /** Returns a reply that reports nothing about its sender, and grants no lease. */
+  /// Returns a reply that reports nothing about its sender, and grants no lease.
   static Message.HeartbeatReply heartbeatReply(
       NodeId from, long term, int replication, long round) {
     return new Message.HeartbeatReply(from, term, replication, round, 0, false, 0, false);
   }
 
-  /** Returns the Raft messages that travel on the sender's outgoing streams. */
+  /// Returns the Raft messages that travel on the sender's outgoing streams.
   static List<Message> peerRequests(NodeId from) {
     EntryBatch entries =
         EntryBatch.builder(new EntryId(LAST.index() + 1, LAST.term()), 1, 3, wide(70))
@@ -75,7 +72,7 @@ final class TransportSamples {
         new Message.Quiesce(from, TERM, STREAM, wide(1), wide(2)));
   }
 
-  /** Returns the Raft messages that travel back on the streams that the receiver opened. */
+  /// Returns the Raft messages that travel back on the streams that the receiver opened.
   static List<Message> peerReplies(NodeId from) {
     List<TermRun> runs =
         List.of(new TermRun(wide(9), wide(2) + 1, wide(3)), new TermRun(wide(8), wide(1), wide(2)));
@@ -95,7 +92,7 @@ final class TransportSamples {
         new Message.QuiesceReply(from, TERM, wide(1)));
   }
 
-  /** Returns the message as a transport delivers it that omits the two optional fields. */
+  /// Returns the message as a transport delivers it that omits the two optional fields.
   static Message withoutOptionalFields(Message message) {
     if (message instanceof Message.SnapshotReply m) {
       return new Message.SnapshotReply(m.from(), m.term(), m.replication(), m.id(), m.offset(), 0);
@@ -114,7 +111,7 @@ final class TransportSamples {
     return message;
   }
 
-  /** Returns several handshakes on one stream, each with its messages in the protocol's order. */
+  /// Returns several handshakes on one stream, each with its messages in the protocol's order.
   static List<HandshakeMessage> handshakes() {
     Incarnation directory = new Incarnation(-wide(11), wide(12));
     Membership record = Membership.parse("n1=127.0.0.1:7101").naming(NodeId.of("n1"), directory);
@@ -142,7 +139,7 @@ final class TransportSamples {
     return messages;
   }
 
-  /** Returns one batch of requests, in which the group and the session change. */
+  /// Returns one batch of requests, in which the group and the session change.
   static List<ClientRequest> clientRequests() {
     SessionKey key = new SessionKey(-wide(31), wide(32));
     SessionHeader session = new SessionHeader(wide(33), key, wide(35), wide(34));
@@ -171,7 +168,7 @@ final class TransportSamples {
     return requests;
   }
 
-  /** Returns replies with distinct IDs, among them one for each kind of refusal. */
+  /// Returns replies with distinct IDs, among them one for each kind of refusal.
   static List<ClientReply> clientReplies() {
     List<ClientReply> replies =
         new ArrayList<>(
@@ -203,7 +200,7 @@ final class TransportSamples {
     return replies;
   }
 
-  /** Returns a number that grows with {@code n} and does not fit into an int. */
+  /// Returns a number that grows with `n` and does not fit into an int.
   private static long wide(int n) {
     return ((long) n << 33) + n;
   }

@@ -21,44 +21,34 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 
-/**
- * Base class of the transport conformance tests. It manages the test hosts and proxies, and
- * declares the hooks that an implementer overrides.
- */
+/// Base class of the transport conformance tests. It manages the test hosts and proxies, and
+/// declares the hooks that an implementer overrides.
 abstract class TransportTestBase {
   private static final long POLL_NANOS = 2_000_000;
 
   private final List<TransportTestHost> peers = new ArrayList<>();
   private final List<Cable> cables = new ArrayList<>();
 
-  /**
-   * Creates a transport without starting it.
-   *
-   * @param address the address of a closed transport that the new one must reuse, or {@code null}
-   *     for any free address
-   */
+  /// Creates a transport without starting it.
+  ///
+  /// @param address the address of a closed transport that the new one must reuse, or `null` for
+  ///   any free address
   protected abstract Transport create(@Nullable String address) throws IOException;
 
-  /**
-   * Returns the reason of every connection rejection that either side has logged during this test.
-   * The default, {@code null}, skips the assertions on logging.
-   */
+  /// Returns the reason of every connection rejection that either side has logged during this test.
+  /// The default, `null`, skips the assertions on logging.
   protected @Nullable List<String> refusals() {
     return null;
   }
 
-  /**
-   * Returns a fault-injecting proxy to the address, or {@code null} to skip the tests that need
-   * one. The default is a TCP proxy.
-   */
+  /// Returns a fault-injecting proxy to the address, or `null` to skip the tests that need one. The
+  /// default is a TCP proxy.
   protected @Nullable Cable cable(String address) throws IOException {
     return Cable.tcp(address);
   }
 
-  /**
-   * Returns whether the transport is a single-threaded simulation with fixed peer locations. If
-   * true, the tests that need threads or real addressing are skipped. The default is false.
-   */
+  /// Returns whether the transport is a single-threaded simulation with fixed peer locations. If
+  /// true, the tests that need threads or real addressing are skipped. The default is false.
   protected boolean isSimulated() {
     return false;
   }
@@ -67,39 +57,31 @@ abstract class TransportTestBase {
     assumeFalse(isSimulated(), "not applicable to a simulated transport");
   }
 
-  /**
-   * Returns the maximum number of bytes that the transport may queue for a slow peer. The default
-   * is 64 MiB.
-   */
+  /// Returns the maximum number of bytes that the transport may queue for a slow peer. The default
+  /// is 64 MiB.
   protected long mostBytesThatWait() {
     return 64L << 20;
   }
 
-  /**
-   * Returns the timeout for an expected event, such as a reconnect. The default is 10 seconds. A
-   * transport may take three times as long to time out a dial that gets no answer, to replace a
-   * stalled stream, or to deliver tens of megabytes.
-   */
+  /// Returns the timeout for an expected event, such as a reconnect. The default is 10 seconds. A
+  /// transport may take three times as long to time out a dial that gets no answer, to replace a
+  /// stalled stream, or to deliver tens of megabytes.
   protected Duration patience() {
     return Duration.ofSeconds(10);
   }
 
-  /** Returns the timeout for an event that needs much data, or a timeout of the transport. */
+  /// Returns the timeout for an event that needs much data, or a timeout of the transport.
   final Duration recoveryTimeout() {
     return patience().multipliedBy(3);
   }
 
-  /**
-   * Returns how long a test waits to confirm that an event does not happen. The default is 300 ms.
-   */
+  /// Returns how long a test waits to confirm that an event does not happen. The default is 300 ms.
   protected Duration aWhile() {
     return Duration.ofMillis(300);
   }
 
-  /**
-   * Waits until the condition holds. Returns false on timeout. A pause of the process uses up at
-   * most a tenth of the timeout, because the transport cannot work during it.
-   */
+  /// Waits until the condition holds. Returns false on timeout. A pause of the process uses up at
+  /// most a tenth of the timeout, because the transport cannot work during it.
   protected boolean await(BooleanSupplier condition, Duration atMost) {
     long left = atMost.toNanos();
     long lastPoll = System.nanoTime();
@@ -147,13 +129,13 @@ abstract class TransportTestBase {
     return peer;
   }
 
-  /** Starts a host and connects a client. Skips the test if the transport provides no clients. */
+  /// Starts a host and connects a client. Skips the test if the transport provides no clients.
   final TransportTestClient newClient() throws IOException {
     TransportTestHost host = startClientHost();
     return new TransportTestClient(host, host.transport.address());
   }
 
-  /** Starts a host for clients. Skips the test if the transport provides no clients. */
+  /// Starts a host for clients. Skips the test if the transport provides no clients.
   final TransportTestHost startClientHost() throws IOException {
     TransportTestHost host = start("n1").openGroup().openGroup(TransportSamples.OTHER_GROUP, 2);
     assumeTrue(
@@ -161,10 +143,8 @@ abstract class TransportTestBase {
     return host;
   }
 
-  /**
-   * Waits until both streams between the hosts deliver messages: the one for control messages such
-   * as heartbeats, and the one for log entries.
-   */
+  /// Waits until both streams between the hosts deliver messages: the one for control messages such
+  /// as heartbeats, and the one for log entries.
   final void awaitConnected(TransportTestHost from, TransportTestHost to) {
     awaitUntil(
         from.id + " reaches " + to.id,
@@ -179,7 +159,7 @@ abstract class TransportTestBase {
     return peer.messages().stream().anyMatch(Message.AppendEntries.class::isInstance);
   }
 
-  /** Builds an AppendEntries message for the entries, with a consistent previous entry ID. */
+  /// Builds an AppendEntries message for the entries, with a consistent previous entry ID.
   static Message append(TransportTestHost from, EntryBatch entries) {
     if (entries.isEmpty()) {
       return new Message.AppendEntries(from.id, 1, 1, EntryId.ZERO, entries, 0);
@@ -189,21 +169,19 @@ abstract class TransportTestBase {
     return new Message.AppendEntries(from.id, entries.last().term(), 1, prev, entries, 0);
   }
 
-  /**
-   * Makes {@code from} dial {@code to} through a proxy. Skips the test if no proxy is available.
-   */
+  /// Makes `from` dial `to` through a proxy. Skips the test if no proxy is available.
   final Cable connectThroughProxy(TransportTestHost from, TransportTestHost to) throws IOException {
     Cable cable = proxyTo(to);
     from.transport.peers(TransportTestHost.GROUP, Map.of(to.id, List.of(cable.address())));
     return cable;
   }
 
-  /** Starts a proxy to the host. Skips the test if no proxy is available. */
+  /// Starts a proxy to the host. Skips the test if no proxy is available.
   final Cable proxyTo(TransportTestHost to) throws IOException {
     return proxyTo(to.transport.address());
   }
 
-  /** Starts a proxy to the address. Skips the test if no proxy is available. */
+  /// Starts a proxy to the address. Skips the test if no proxy is available.
   final Cable proxyTo(String address) throws IOException {
     Cable cable = cable(address);
     assumeTrue(cable != null, "cable() provides no proxy for this transport");
@@ -214,16 +192,14 @@ abstract class TransportTestBase {
     return cable;
   }
 
-  /** Closes a proxy before the test ends. */
+  /// Closes a proxy before the test ends.
   final void close(Cable cable) throws IOException {
     cables.remove(cable);
     cable.close();
   }
 
-  /**
-   * Waits until both sides have logged one rejection that contains all the given strings. Does
-   * nothing if {@link #refusals} returns null.
-   */
+  /// Waits until both sides have logged one rejection that contains all the given strings. Does
+  /// nothing if [#refusals] returns null.
   final void awaitRejectionLoggedOnBothSides(String... fragments) {
     List<String> known = refusals();
     if (known != null) {

@@ -12,10 +12,8 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Records both ends of one client connection to a test host, which answers no request. Only the
- * test's thread sends; the rest is thread-safe.
- */
+/// Records both ends of one client connection to a test host, which answers no request. Only the
+/// test's thread sends; the rest is thread-safe.
 final class TransportTestClient implements ClientTransport.Listener {
   private static final long TIMEOUT_NANOS = 60_000_000_000L;
 
@@ -33,7 +31,7 @@ final class TransportTestClient implements ClientTransport.Listener {
         ((ClientTransportProvider) host.transport).clientTransport().connect(address, this);
   }
 
-  /** Sends a batch of queries, and returns whether the connection accepted it. */
+  /// Sends a batch of queries, and returns whether the connection accepted it.
   boolean send(int count) {
     return send(
         IntStream.rangeClosed(sent + 1, sent + count)
@@ -41,13 +39,13 @@ final class TransportTestClient implements ClientTransport.Listener {
             .toList());
   }
 
-  /** Sends one query, and returns whether the connection accepted it. */
+  /// Sends one query, and returns whether the connection accepted it.
   boolean send(Payload query) {
     return send(
         List.of(new ClientRequest.Query(sent + 1, TransportTestHost.GROUP, TIMEOUT_NANOS, query)));
   }
 
-  /** Sends a batch, and returns whether the connection accepted it. */
+  /// Sends a batch, and returns whether the connection accepted it.
   boolean send(List<ClientRequest> batch) {
     boolean accepted = connection.send(batch);
     sent += accepted ? batch.size() : 0;
@@ -63,7 +61,7 @@ final class TransportTestClient implements ClientTransport.Listener {
     requests.addAll(batch);
   }
 
-  /** The number of requests that have reached the host. */
+  /// The number of requests that have reached the host.
   synchronized int delivered() {
     return requests.size();
   }

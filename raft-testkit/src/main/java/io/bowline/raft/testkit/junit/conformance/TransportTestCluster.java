@@ -26,22 +26,20 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/**
- * Three real hosts on the transport under test. Peers and clients reach each host only through its
- * cable. Used by the test's thread alone.
- */
+/// Three real hosts on the transport under test. Peers and clients reach each host only through its
+/// cable. Used by the test's thread alone.
 final class TransportTestCluster implements AutoCloseable {
   static final List<NodeId> HOSTS = List.of(NodeId.of("n1"), NodeId.of("n2"), NodeId.of("n3"));
 
-  /** Has a replica on every host, so it keeps committing while one is away. */
+  /// Has a replica on every host, so it keeps committing while one is away.
   static final GroupId TRIO = GroupId.of("trio");
 
-  /** Has no replica on the first host. */
+  /// Has no replica on the first host.
   static final GroupId PAIR = GroupId.of("pair");
 
   static final List<GroupId> GROUPS = List.of(TRIO, PAIR);
 
-  /** An open replica. */
+  /// An open replica.
   record Replica(NodeId id, RaftNode<byte[], byte[]> node, ChecksumLedger ledger) {}
 
   private final TransportTestBase kit;
@@ -143,7 +141,7 @@ final class TransportTestCluster implements AutoCloseable {
     replicas.add(new Replica(id, builder(id, group, ledger).resume(), ledger));
   }
 
-  /** Gives the host a new cable, and closes the old one once every replica has the new address. */
+  /// Gives the host a new cable, and closes the old one once every replica has the new address.
   void move(NodeId id) throws IOException {
     Cable old = cable(id);
     Cable moved = kit.proxyTo(Objects.requireNonNull(listenAddresses.get(id)));
@@ -174,7 +172,7 @@ final class TransportTestCluster implements AutoCloseable {
         () -> replicas(group).stream().allMatch(one -> to.equals(one.node().leader())));
   }
 
-  /** Repeats the call on whichever replica leads, one call at a time, until the goal is reached. */
+  /// Repeats the call on whichever replica leads, one call at a time, until the goal is reached.
   void retryOnLeader(
       GroupId group,
       String goal,
@@ -202,12 +200,12 @@ final class TransportTestCluster implements AutoCloseable {
     return call.join();
   }
 
-  /** Allows for a timeout of the transport, a reconnect, an election and a snapshot in a row. */
+  /// Allows for a timeout of the transport, a reconnect, an election and a snapshot in a row.
   void awaitUntil(String what, BooleanSupplier condition) {
     kit.awaitUntil(what, patience.multipliedBy(4), condition);
   }
 
-  /** Describes each open replica on a line of its own. */
+  /// Describes each open replica on a line of its own.
   String describe() {
     StringBuilder text = new StringBuilder();
     for (Replica one : replicas) {

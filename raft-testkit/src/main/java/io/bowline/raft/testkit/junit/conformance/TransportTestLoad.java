@@ -27,10 +27,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Sends commands and queries to a {@link TransportTestCluster}, and checks their replies and the
- * replicas' states. Used by the test's thread alone.
- */
+/// Sends commands and queries to a [TransportTestCluster], and checks their replies and the
+/// replicas' states. Used by the test's thread alone.
 final class TransportTestLoad implements AutoCloseable {
   private static final int MAX_CALL_BYTES = 512 << 10;
 
@@ -40,11 +38,11 @@ final class TransportTestLoad implements AutoCloseable {
   private static final int SHORT_LIVED_CLIENTS = 600;
 
   private enum Kind {
-    /** A command proposed on a replica, which a change of leader may fail. */
+    /// A command proposed on a replica, which a change of leader may fail.
     PROPOSAL,
-    /** A client's command, which the client retries until it commits. */
+    /// A client's command, which the client retries until it commits.
     COMMAND,
-    /** A client's query, which the client retries likewise. */
+    /// A client's query, which the client retries likewise.
     QUERY
   }
 
@@ -61,7 +59,7 @@ final class TransportTestLoad implements AutoCloseable {
   private final List<Acknowledgement> acknowledged = new ArrayList<>();
   private int sequence;
 
-  /** Without a client transport, the load consists of proposals alone. */
+  /// Without a client transport, the load consists of proposals alone.
   TransportTestLoad(
       TransportTestCluster cluster, @Nullable ClientTransport clientTransport, Prng random) {
     this.cluster = cluster;
@@ -113,7 +111,7 @@ final class TransportTestLoad implements AutoCloseable {
     }
   }
 
-  /** Starts one call of each kind in each group, with random sizes. */
+  /// Starts one call of each kind in each group, with random sizes.
   void sendMixedCalls() {
     GROUPS.forEach(group -> propose(group, nextPayload()));
     clients.forEach((group, client) -> {
@@ -125,16 +123,14 @@ final class TransportTestLoad implements AutoCloseable {
     });
   }
 
-  /** Proposes large commands of this total size at once, to the group that has three members. */
+  /// Proposes large commands of this total size at once, to the group that has three members.
   void sendBurst(int bytes) {
     for (int sent = 0; sent < bytes; sent += MAX_CALL_BYTES) {
       propose(TRIO, nextPayload(MAX_CALL_BYTES));
     }
   }
 
-  /**
-   * Sends many queries over one connection, and then opens many connections to the host in turn.
-   */
+  /// Sends many queries over one connection, and then opens many connections to the host in turn.
   void floodWithClients(NodeId host) {
     if (clientTransport == null) {
       return;
@@ -153,7 +149,7 @@ final class TransportTestLoad implements AutoCloseable {
     }
   }
 
-  /** Waits until every call has completed, and checks the replies. */
+  /// Waits until every call has completed, and checks the replies.
   void awaitReplies() {
     cluster.awaitUntil(
         "every call has a reply", () -> calls.stream().allMatch(call -> call.outcome().isDone()));
@@ -172,7 +168,7 @@ final class TransportTestLoad implements AutoCloseable {
     calls.clear();
   }
 
-  /** Commits a command, and waits until every member has applied it and can serve a read. */
+  /// Commits a command, and waits until every member has applied it and can serve a read.
   void awaitCaughtUp(GroupId group) {
     List<CompletableFuture<Outcome<byte[]>>> attempts = new ArrayList<>();
     cluster.retryOnLeader(
@@ -194,7 +190,7 @@ final class TransportTestLoad implements AutoCloseable {
     }
   }
 
-  /** Checks that the replicas are equal, and that they hold each acknowledged command once. */
+  /// Checks that the replicas are equal, and that they hold each acknowledged command once.
   void checkStates(GroupId group) {
     awaitReplies();
     List<Replica> replicas = cluster.replicas(group);

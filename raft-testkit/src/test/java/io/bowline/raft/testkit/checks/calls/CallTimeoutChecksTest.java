@@ -14,10 +14,8 @@ import io.bowline.raft.testkit.workload.LedgerOp;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the check that calls complete within their timeout, excluding pauses of the caller's
- * machine.
- */
+/// Tests the check that calls complete within their timeout, excluding pauses of the caller's
+/// machine.
 class CallTimeoutChecksTest {
   private final Simulation simulation = new Simulation(1);
   private final CheckedCallHistory<LedgerOp, LedgerAnswer> history =

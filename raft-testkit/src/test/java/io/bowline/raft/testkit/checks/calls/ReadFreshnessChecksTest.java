@@ -16,10 +16,8 @@ import io.bowline.raft.testkit.workload.LedgerOp;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the simulator's check for stale reads. For each read mode, it must accept the oldest state
- * that the mode allows and reject anything older.
- */
+/// Tests the simulator's check for stale reads. For each read mode, it must accept the oldest state
+/// that the mode allows and reject anything older.
 class ReadFreshnessChecksTest {
   private static final FoundingId BOOTSTRAP_ID = new FoundingId(1, 2);
   private static final LedgerOp QUERY = new LedgerOp(0, 0, 0, 0);
@@ -28,7 +26,7 @@ class ReadFreshnessChecksTest {
   private final CheckedCallHistory<LedgerOp, LedgerAnswer> history =
       new ServiceRunContext<>(simulation, new Ledger(), Names.GROUP).history();
 
-  /** Sets up a history in which index 5 was acknowledged one second ago. */
+  /// Sets up a history in which index 5 was acknowledged one second ago.
   ReadFreshnessChecksTest() {
     simulation.run(Duration.ofSeconds(5));
     read(ReadMode.linearizable(), 5);

@@ -7,7 +7,7 @@ import io.bowline.raft.testkit.engine.Simulation;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Tests the detection of a caller that is rejected repeatedly while others are served. */
+/// Tests the detection of a caller that is rejected repeatedly while others are served.
 class StarvationChecksTest {
   private static final int REFUSED = 0;
   private static final int SERVED = 1;
@@ -18,7 +18,7 @@ class StarvationChecksTest {
   private final long[] attempts = {500_000_000L, 500_000_000L};
   private final StarvationChecks calls = new StarvationChecks(simulation, attempts);
 
-  /** Rejects one caller and serves the other, ten times per second. */
+  /// Rejects one caller and serves the other, ten times per second.
   private void starveFor(int seconds, Duration latency) {
     for (int i = 0; i < 10 * seconds; i++) {
       simulation.run(PAUSE);

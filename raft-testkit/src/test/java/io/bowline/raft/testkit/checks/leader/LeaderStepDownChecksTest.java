@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
-/** Tests the check that a leader steps down within an election timeout of losing its quorum. */
+/// Tests the check that a leader steps down within an election timeout of losing its quorum.
 class LeaderStepDownChecksTest {
   private static final Duration HEARTBEAT = Duration.ofMillis(100);
 

@@ -24,10 +24,8 @@ import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the simulator's checks of leases, ReadIndex and leadership transfer. Each check must fail
- * on wrong behaviour and pass on similar correct behaviour.
- */
+/// Tests the simulator's checks of leases, ReadIndex and leadership transfer. Each check must fail
+/// on wrong behaviour and pass on similar correct behaviour.
 class LeadershipChecksTest {
   private static final long SECOND = 1_000_000_000L;
   private static final EntryId NOTHING = new EntryId(0, 0);
@@ -68,7 +66,7 @@ class LeadershipChecksTest {
     deliver(1, 0, new Message.HeartbeatReply(Names.id(1), 1, 1, round, 0, false, promised, false));
   }
 
-  /** Writes a membership on n1 and n2 that enables leases and gives n2 a higher priority. */
+  /// Writes a membership on n1 and n2 that enables leases and gives n2 a higher priority.
   private void enableLeasesAndPriority() {
     Membership record = group.record();
     List<Member> members = new ArrayList<>(record.members());
@@ -144,7 +142,7 @@ class LeadershipChecksTest {
     assertViolation("PROMISE_KEPT", this::grantVote);
   }
 
-  /** Leaves the lower bound uncommitted, at index 3. */
+  /// Leaves the lower bound uncommitted, at index 3.
   private void grantLeaseAndAppendLowerBound() {
     group.makeLeader(0, 1);
     group.on(1).vote(1, 0);

@@ -38,10 +38,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Simulates deliberately wrong membership changes and expects the corresponding check to fail. The
- * group consists of n1 (the leader), n2 and n3.
- */
+/// Simulates deliberately wrong membership changes and expects the corresponding check to fail. The
+/// group consists of n1 (the leader), n2 and n3.
 class MembershipChangeChecksTest {
   private static final NodeId N2 = Names.id(1);
   private static final NodeId N3 = Names.id(2);
@@ -65,9 +63,7 @@ class MembershipChangeChecksTest {
     group.protocol.committed(0, 1);
   }
 
-  /**
-   * Returns the initial members with the given roles, omitting members for which no role is given.
-   */
+  /// Returns the initial members with the given roles, omitting members for which no role is given.
   private Membership withRoles(Role... roles) {
     return new Membership(
         IntStream.range(0, roles.length)
@@ -298,7 +294,7 @@ class MembershipChangeChecksTest {
 
   // Tests that a change keeps the group available.
 
-  /** Makes n3 a learner that lacks an entry committed long ago. */
+  /// Makes n3 a learner that lacks an entry committed long ago.
   private void createLaggingLearner() {
     commit(withRoles(VOTER, VOTER, DEMOTING));
     commit(withRoles(VOTER, VOTER, LEARNER));

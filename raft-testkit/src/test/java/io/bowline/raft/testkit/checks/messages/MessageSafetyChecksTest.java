@@ -11,10 +11,8 @@ import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.engine.Simulation;
 import org.junit.jupiter.api.Test;
 
-/**
- * Feeds messages that violate Raft's safety properties to {@link MessageSafetyChecks} and expects
- * each violation to be detected.
- */
+/// Feeds messages that violate Raft's safety properties to [MessageSafetyChecks] and expects each
+/// violation to be detected.
 class MessageSafetyChecksTest {
   private static final NodeId ANY = NodeId.of("n");
   private final MessageSafetyChecks wire = new MessageSafetyChecks(new Simulation(1), 3);

@@ -13,10 +13,8 @@ import io.bowline.raft.testkit.engine.Simulation;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the check that limits a leader's unacknowledged messages and bytes per follower. It must
- * fail above the limits and pass within them.
- */
+/// Tests the check that limits a leader's unacknowledged messages and bytes per follower. It must
+/// fail above the limits and pass within them.
 class SendWindowChecksTest {
   private static final ConfiguredNodeLimits BOUNDS = NodeSettings.faultFree().bounds();
   private static final long MESSAGES = BOUNDS.maxInflightMessages();

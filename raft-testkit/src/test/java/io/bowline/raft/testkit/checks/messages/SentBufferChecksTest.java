@@ -13,7 +13,7 @@ import io.bowline.raft.testkit.engine.Simulation;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
-/** Tests the check that entries stay unmodified after being passed to the transport. */
+/// Tests the check that entries stay unmodified after being passed to the transport.
 class SentBufferChecksTest {
   private final SentBufferChecks buffers = new SentBufferChecks(new Simulation(1));
   private final byte[] bytes = bytes();

@@ -21,10 +21,8 @@ import java.nio.ByteOrder;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests which block of a shared log makes a term and vote durable. On a full disk, the cleaner's
- * copy of the previous term and vote overtakes the write of the next.
- */
+/// Tests which block of a shared log makes a term and vote durable. On a full disk, the cleaner's
+/// copy of the previous term and vote overtakes the write of the next.
 class DurableStateModelTest {
   private static final Incarnation OWNER = new Incarnation(1, 2);
   private static final Peer VOTE = new Peer(NodeId.of("n2"), OWNER);
@@ -66,7 +64,7 @@ class DurableStateModelTest {
     assertThat(model.ballot()).isEqualTo(next);
   }
 
-  /** Writes a block with one record, as in docs/design/formats.md, but without checksums. */
+  /// Writes a block with one record, as in docs/design/formats.md, but without checksums.
   private void writeAndFsync(Ballot ballot) throws IOException {
     int blockHeaderBytes = 48;
     int recordHeaderBytes = 24;

@@ -10,10 +10,8 @@ import io.bowline.raft.testkit.workload.LedgerAnswer;
 import io.bowline.raft.testkit.workload.LedgerOp;
 import org.junit.jupiter.api.Test;
 
-/**
- * Reports deliberately wrong commands, replies and states to {@link ReferenceLog} and expects each
- * one to be detected.
- */
+/// Reports deliberately wrong commands, replies and states to [ReferenceLog] and expects each one
+/// to be detected.
 class ReferenceLogTest {
   private static final LedgerOp FIRST = new LedgerOp(1, 0, 5, 0);
   private static final LedgerOp SECOND = new LedgerOp(2, 0, 6, 0);

@@ -15,7 +15,7 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Tests the reference session table and the detection of nodes that differ from it. */
+/// Tests the reference session table and the detection of nodes that differ from it.
 class SessionModelTest {
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
   private static final SessionKey KEY = new SessionKey(3, 4);

@@ -18,14 +18,14 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests that each resource check accepts usage up to its limit and fails above it. */
+/// Tests that each resource check accepts usage up to its limit and fails above it.
 class ResourceLimitChecksTest {
   private final Simulation simulation = new Simulation(1);
   private final ConfiguredNodeLimits tight = tight();
   private final ResourceLimitChecks bounds =
       new ResourceLimitChecks(simulation, new ConfiguredNodeLimits[] {tight, tight, tight});
 
-  /** Limits the tail cache and the uncommitted entries to 1,000 bytes each. */
+  /// Limits the tail cache and the uncommitted entries to 1,000 bytes each.
   private static ConfiguredNodeLimits tight() {
     ConfiguredNodeLimits defaults = NodeSettings.faultFree().bounds();
     return new ConfiguredNodeLimits(
@@ -69,10 +69,8 @@ class ResourceLimitChecksTest {
     assertViolation("TAIL_BOUND", () -> bounds.checkTailCache(0, 1_001, 10));
   }
 
-  /**
-   * A node must tell its in-memory entry cache which entries are durable. The cache evicts only
-   * those, so it would otherwise keep the entire log.
-   */
+  /// A node must tell its in-memory entry cache which entries are durable. The cache evicts only
+  /// those, so it would otherwise keep the entire log.
   @Test
   void nodeEvictsDurableEntriesFromTailCache() {
     ClusterSettings defaults = ClusterSettings.faultFree(3, 4);

@@ -10,7 +10,7 @@ import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.engine.Prng;
 import org.junit.jupiter.api.Test;
 
-/** Tests that each bootstrap check detects a violation and accepts the closest legal case. */
+/// Tests that each bootstrap check detects a violation and accepts the closest legal case.
 class BootstrapChecksTest {
   private final CheckerFixture group = CheckerFixture.beforeBootstrap(3);
   private final Membership record = group.record();
@@ -20,7 +20,7 @@ class BootstrapChecksTest {
     group.on(slot).saveBootstrap(Founding.complete(founding));
   }
 
-  /** Replaces the node's disk and returns a bootstrap record that names its new data directory. */
+  /// Replaces the node's disk and returns a bootstrap record that names its new data directory.
   private Membership recordWithout(int slot) {
     group.on(slot).replaceByAnEmptyDisk();
     return group.record();
@@ -125,9 +125,7 @@ class BootstrapChecksTest {
         .hasMessageContaining("does not name it");
   }
 
-  /**
-   * Returns a bootstrap state without data directory IDs, like the operator's initial member list.
-   */
+  /// Returns a bootstrap state without data directory IDs, like the operator's initial member list.
   private static Founding withoutIncarnations() {
     return Founding.complete(CheckerFixture.membership(3));
   }

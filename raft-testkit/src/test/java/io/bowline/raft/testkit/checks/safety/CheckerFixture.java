@@ -38,10 +38,8 @@ import java.util.List;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A group's storage and checkers without running nodes. Tests perform the nodes' actions directly,
- * correctly or incorrectly, to make each check pass and fail.
- */
+/// A group's storage and checkers without running nodes. Tests perform the nodes' actions directly,
+/// correctly or incorrectly, to make each check pass and fail.
 public final class CheckerFixture {
   private static final Path DIRECTORY = Path.of("/data/group");
   private static final StorageOptions OPTIONS = new StorageOptions(64 << 10, 512);
@@ -76,7 +74,7 @@ public final class CheckerFixture {
     }
   }
 
-  /** Saves the list of initial replicas on every replica that has not completed bootstrap. */
+  /// Saves the list of initial replicas on every replica that has not completed bootstrap.
   void writeRecordOnAll(Membership record) {
     for (Machine machine : machines) {
       if (!protocol.bootstrap().isComplete(machine.slot)) {
@@ -85,12 +83,12 @@ public final class CheckerFixture {
     }
   }
 
-  /** Creates a group whose nodes have opened their storage but have not begun to bootstrap. */
+  /// Creates a group whose nodes have opened their storage but have not begun to bootstrap.
   static CheckerFixture beforeBootstrap(int nodes) {
     return new CheckerFixture(nodes, 1, false);
   }
 
-  /** Returns the initial membership with each node's current data directory ID. */
+  /// Returns the initial membership with each node's current data directory ID.
   public Membership record() {
     Membership named = membership(machines.size());
     for (Machine machine : machines) {
@@ -100,12 +98,12 @@ public final class CheckerFixture {
     return named;
   }
 
-  /** The storage of the node in that slot. */
+  /// The storage of the node in that slot.
   public Machine on(int slot) {
     return machines.get(slot);
   }
 
-  /** Asserts that the action fails the named check. */
+  /// Asserts that the action fails the named check.
   public static void assertViolation(String check, ThrowingCallable wrong) {
     assertThat(catchThrowable(wrong))
         .isInstanceOfSatisfying(
@@ -122,7 +120,7 @@ public final class CheckerFixture {
             });
   }
 
-  /** Builds a batch of commands in one term, each with the one-byte payload {@code content}. */
+  /// Builds a batch of commands in one term, each with the one-byte payload `content`.
   public static EntryBatch commands(long first, long term, int count, int content) {
     EntryBatch.Builder builder =
         EntryBatch.builder(new EntryId(first, term), count, count, 1_000 + term);
@@ -132,7 +130,7 @@ public final class CheckerFixture {
     return builder.build();
   }
 
-  /** Returns a replica of the node with an arbitrary data directory ID. */
+  /// Returns a replica of the node with an arbitrary data directory ID.
   static Peer peer(int slot) {
     return new Peer(Names.id(slot), new Incarnation(0, slot));
   }
@@ -152,12 +150,12 @@ public final class CheckerFixture {
         .build();
   }
 
-  /** Reports to the checkers that the node sent the message. */
+  /// Reports to the checkers that the node sent the message.
   void send(int slot, Message message) {
     protocol.sent(slot, (slot + 1) % machines.size(), message);
   }
 
-  /** Makes the node campaign and receive the votes of all other nodes. */
+  /// Makes the node campaign and receive the votes of all other nodes.
   void elect(int slot, long term) {
     VoteTally votes = protocol.elections().votes();
     votes.onCampaign(slot, term);
@@ -169,7 +167,7 @@ public final class CheckerFixture {
     }
   }
 
-  /** Elects the node, saves its own vote and sends its first heartbeat. */
+  /// Elects the node, saves its own vote and sends its first heartbeat.
   public void makeLeader(int slot, long term) {
     elect(slot, term);
     on(slot).vote(term, slot);
@@ -180,7 +178,7 @@ public final class CheckerFixture {
     return new Message.Heartbeat(Names.id(slot), term, 1, 1, 0, 0);
   }
 
-  /** One machine's disk and the storage on it. */
+  /// One machine's disk and the storage on it.
   public final class Machine {
     private final int slot;
     private final int nodes;
@@ -227,7 +225,7 @@ public final class CheckerFixture {
       return storage;
     }
 
-    /** Opens the storage as a starting node would. */
+    /// Opens the storage as a starting node would.
     void open() {
       try {
         var place = new SegmentedStorage(disk.mount(), DIRECTORY, OPTIONS, Runnable::run);
@@ -244,7 +242,7 @@ public final class CheckerFixture {
       }
     }
 
-    /** Saves the bootstrap state. */
+    /// Saves the bootstrap state.
     void saveBootstrap(Founding founding) {
       try {
         storage().saveFounding(founding);
@@ -253,10 +251,8 @@ public final class CheckerFixture {
       }
     }
 
-    /**
-     * Saves the ID of the sender's current start (its boot ID), as a handshake would, and then
-     * delivers its message.
-     */
+    /// Saves the ID of the sender's current start (its boot ID), as a handshake would, and then
+    /// delivers its message.
     void receive(int from, Message message) {
       Identity theirs = on(from).storage().identity();
       try {
@@ -267,7 +263,7 @@ public final class CheckerFixture {
       protocol.received(from, slot, false, message);
     }
 
-    /** Bars the replica from the group, as if a peer had identified it as a restored disk copy. */
+    /// Bars the replica from the group, as if a peer had identified it as a restored disk copy.
     void fence() {
       try {
         storage().fence("a peer has seen a later boot ID");
@@ -286,7 +282,7 @@ public final class CheckerFixture {
       disk.powerCut(0);
     }
 
-    /** Restarts the machine with an empty disk, as a new replica that is not bootstrapped. */
+    /// Restarts the machine with an empty disk, as a new replica that is not bootstrapped.
     void replaceByAnEmptyDisk() {
       powerCut();
       disk.replaceWith(new SimulatedDisk(new Prng(0), SimulatedDisk.IMMEDIATE_FSYNC));
@@ -296,23 +292,23 @@ public final class CheckerFixture {
       open();
     }
 
-    /** Reports to the checkers that the storage has found its disk full. */
+    /// Reports to the checkers that the storage has found its disk full.
     void reportFullDisk() {
       checks.writes().observeFreeSpace(_ -> {}).diskSpaceChanged(new IOException("no space left"));
     }
 
-    /** Blocks all further fsyncs. */
+    /// Blocks all further fsyncs.
     void blockFsyncs() {
       fsyncsBlocked = true;
     }
 
-    /** Completes only the oldest blocked fsync. */
+    /// Completes only the oldest blocked fsync.
     void releaseOneFsync() {
       pendingFsyncs.removeFirst().run();
       pendingFsyncs.removeFirst().run();
     }
 
-    /** Completes all blocked fsyncs and stops blocking. */
+    /// Completes all blocked fsyncs and stops blocking.
     void releaseFsyncs() {
       fsyncsBlocked = false;
       while (!pendingFsyncs.isEmpty()) {
@@ -344,7 +340,7 @@ public final class CheckerFixture {
       return lastFailure != null;
     }
 
-    /** Checks that recovery without the page cache returns the same state. */
+    /// Checks that recovery without the page cache returns the same state.
     void requireDurableRecovery() {
       checks.requireDurableRecovery(OPTIONS);
     }

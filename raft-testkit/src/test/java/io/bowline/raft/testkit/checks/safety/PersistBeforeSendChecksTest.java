@@ -16,10 +16,8 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests that sending a term, vote or acknowledgement is a violation until the underlying write is
- * durable.
- */
+/// Tests that sending a term, vote or acknowledgement is a violation until the underlying write is
+/// durable.
 class PersistBeforeSendChecksTest {
   private static final NodeId N1 = Names.id(0);
   private static final NodeId N2 = Names.id(1);
@@ -27,10 +25,8 @@ class PersistBeforeSendChecksTest {
 
   private final CheckerFixture group = new CheckerFixture(3);
 
-  /**
-   * Asserts that the action is a violation before the term and vote are fsynced, and legal
-   * afterwards.
-   */
+  /// Asserts that the action is a violation before the term and vote are fsynced, and legal
+  /// afterwards.
   private void assertRequiresDurableBallot(int slot, Ballot ballot, Runnable action) {
     group.on(slot).blockFsyncs();
     group.on(slot).saveBallot(ballot);
@@ -160,7 +156,7 @@ class PersistBeforeSendChecksTest {
     assertViolation(FailureKind.OVERRUN, "STALLED_LEADER", () -> group.send(0, heartbeat(0, 1)));
   }
 
-  /** A sole voter sends nothing while its disk is full, but may add a learner right afterwards. */
+  /// A sole voter sends nothing while its disk is full, but may add a learner right afterwards.
   @Test
   void waitForDiskSpaceDoesNotCountAsAStall() {
     group.makeLeader(0, 1);
@@ -189,7 +185,7 @@ class PersistBeforeSendChecksTest {
     assertThatCode(this::leadWithFullDisk).doesNotThrowAnyException();
   }
 
-  /** Makes n1 lead with a full disk for five timeouts, while both other nodes answer it. */
+  /// Makes n1 lead with a full disk for five timeouts, while both other nodes answer it.
   private void leadWithFullDisk() {
     group.makeLeader(0, 1);
     group.on(0).reportFullDisk();

@@ -16,14 +16,12 @@ import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.workload.ForeignCode;
 import org.junit.jupiter.api.Test;
 
-/**
- * Tests the simulator's checks of commits, leaders and durability. Each check must fail on wrong
- * behaviour and pass on similar correct behaviour.
- */
+/// Tests the simulator's checks of commits, leaders and durability. Each check must fail on wrong
+/// behaviour and pass on similar correct behaviour.
 class ProtocolChecksTest {
   private final CheckerFixture group = new CheckerFixture(3);
 
-  /** Makes n1 leader of term 1 and commits entries 1 to 3, which are durable on n1 and n2. */
+  /// Makes n1 leader of term 1 and commits entries 1 to 3, which are durable on n1 and n2.
   private void commitThreeEntriesOnTwoNodes() {
     group.makeLeader(0, 1);
     group.on(0).append(1, 1, 3);
@@ -113,10 +111,8 @@ class ProtocolChecksTest {
     assertViolation("COMMITTED_STAYS", () -> group.on(1).append(3, 2, 1));
   }
 
-  /**
-   * In term 3, n2 commits the entry with index 1 and term 1. Then n1, in the given term, overwrites
-   * it with n3's delayed entry of term 2.
-   */
+  /// In term 3, n2 commits the entry with index 1 and term 1. Then n1, in the given term,
+  /// overwrites it with n3's delayed entry of term 2.
   private void truncateCommittedEntryInTerm(long term) {
     group.makeLeader(0, 1);
     group.on(0).append(1, 1, 1);
@@ -336,14 +332,14 @@ class ProtocolChecksTest {
     assertViolation("LOG_MATCHING", () -> group.on(1).append(2, 3, 1));
   }
 
-  /** Makes n1 the leader of term 1 and commits its first entry. */
+  /// Makes n1 the leader of term 1 and commits its first entry.
   private void commitFirstEntryOfTerm() {
     group.makeLeader(0, 1);
     group.on(0).append(1, 1, 1);
     replicateAndCommit(CheckerFixture.commands(1, 1, 1, 1));
   }
 
-  /** Replicates the entries to n2 and commits them. */
+  /// Replicates the entries to n2 and commits them.
   private void replicateAndCommit(EntryBatch entries) {
     group.on(1).vote(1, 0);
     group.on(1).append(entries);

@@ -21,10 +21,8 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/**
- * Feeds deliberately wrong writes and recovered states to {@code StorageChecks} and expects each
- * check to fail.
- */
+/// Feeds deliberately wrong writes and recovered states to `StorageChecks` and expects each check
+/// to fail.
 class StorageChecksTest {
   private final CheckerFixture group = new CheckerFixture(1);
   private final CheckerFixture.Machine machine = group.on(0);
@@ -227,10 +225,8 @@ class StorageChecksTest {
     assertViolation("RECOVERED_LOG", machine::open);
   }
 
-  /**
-   * Writes three entries, overwrites from index 2, and returns a disk copy from before the
-   * overwrite.
-   */
+  /// Writes three entries, overwrites from index 2, and returns a disk copy from before the
+  /// overwrite.
   private SimulatedDisk overwriteSuffix() {
     machine.vote(2, 0);
     machine.append(1, 1, 3);

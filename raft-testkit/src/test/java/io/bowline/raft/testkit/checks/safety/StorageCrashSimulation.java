@@ -32,11 +32,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Runs random operations and crashes against the segmented log on a simulated disk, and compares it
- * with a simple model of the entries, term and vote. Recovery must return all completed writes,
- * plus any prefix of the write in progress.
- */
+/// Runs random operations and crashes against the segmented log on a simulated disk, and compares
+/// it with a simple model of the entries, term and vote. Recovery must return all completed writes,
+/// plus any prefix of the write in progress.
 final class StorageCrashSimulation {
   private static final ClusterId CLUSTER = ClusterId.of("c");
   private static final GroupId GROUP = GroupId.of("g");
@@ -45,7 +43,7 @@ final class StorageCrashSimulation {
   private static final Membership INITIAL = Membership.of(Member.voter(NODE, "n1:1"));
   private static final Path DIRECTORY = Path.of("/data/g");
 
-  /** An entry as the model keeps it. */
+  /// An entry as the model keeps it.
   private record Entry(long term, long content) {}
 
   private final Simulation simulation;
@@ -265,10 +263,8 @@ final class StorageCrashSimulation {
     }
   }
 
-  /**
-   * Checks that recovery returned all completed writes, plus at most a prefix of the write in
-   * progress.
-   */
+  /// Checks that recovery returned all completed writes, plus at most a prefix of the write in
+  /// progress.
   private void checkRecovery(RaftStorage storage) throws StorageException {
     List<Entry> found = readAll(storage);
     List<EntryBatch> begun = appending;

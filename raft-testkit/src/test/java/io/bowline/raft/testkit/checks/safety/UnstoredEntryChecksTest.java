@@ -8,7 +8,7 @@ import io.bowline.raft.protocol.EntryBatch;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The leader n1 has stored entry 1, and its fsyncs are blocked. */
+/// The leader n1 has stored entry 1, and its fsyncs are blocked.
 class UnstoredEntryChecksTest {
   private final CheckerFixture group = new CheckerFixture(3);
   private final CheckerFixture.Machine leader = group.on(0);

@@ -9,7 +9,7 @@ import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.engine.Names;
 import org.junit.jupiter.api.Test;
 
-/** Tests that only members' votes count, and each for at most one candidate per term. */
+/// Tests that only members' votes count, and each for at most one candidate per term.
 class VoteTallyTest {
   private final CheckerFixture group = new CheckerFixture(3);
   private final VoteTally votes = group.protocol.elections().votes();

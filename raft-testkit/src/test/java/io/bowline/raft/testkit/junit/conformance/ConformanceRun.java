@@ -19,7 +19,7 @@ import org.junit.platform.launcher.core.LauncherConfig;
 import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 
-/** Runs a conformance class through JUnit and collects the passed and failed tests. */
+/// Runs a conformance class through JUnit and collects the passed and failed tests.
 final class ConformanceRun {
   private final Map<String, String> failures = new TreeMap<>();
   private final List<String> passed = new ArrayList<>();
@@ -33,10 +33,8 @@ final class ConformanceRun {
     return run;
   }
 
-  /**
-   * Makes the JUnit platform readable on the module path, because the testkit's module descriptor
-   * does not require it.
-   */
+  /// Makes the JUnit platform readable on the module path, because the testkit's module descriptor
+  /// does not require it.
   private static void readAllModules() {
     Module own = ConformanceRun.class.getModule();
     for (Module other : ModuleLayer.boot().modules()) {
@@ -44,10 +42,8 @@ final class ConformanceRun {
     }
   }
 
-  /**
-   * Launches JUnit and records the results. This is a separate class so that the JVM links it only
-   * after the JUnit platform module has been made readable.
-   */
+  /// Launches JUnit and records the results. This is a separate class so that the JVM links it only
+  /// after the JUnit platform module has been made readable.
   private static final class Launch implements TestExecutionListener {
     private final ConformanceRun run;
 
@@ -86,7 +82,7 @@ final class ConformanceRun {
     return failures.keySet();
   }
 
-  /** Returns the failure messages by test name. */
+  /// Returns the failure messages by test name.
   Map<String, String> failures() {
     return failures;
   }
@@ -95,7 +91,7 @@ final class ConformanceRun {
     return passed;
   }
 
-  /** Returns the names of all test methods of the class, including inherited ones. */
+  /// Returns the names of all test methods of the class, including inherited ones.
   static Set<String> testsOf(Class<?> kit) {
     Set<String> names = new TreeSet<>();
     for (Class<?> at = kit; at != null; at = at.getSuperclass()) {

@@ -12,9 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Faulty in-memory storages that lose data or restore stale data after a process kill or power cut.
- */
+/// Faulty in-memory storages that lose data or restore stale data after a process kill or power
+/// cut.
 final class CrashUnsafeStorages {
   private static final String RANDOM_MODEL_TEST = "randomOperationsAndRestartsMatchModel";
   private static final int SMALL = 64;
@@ -53,12 +52,10 @@ final class CrashUnsafeStorages {
 
   private CrashUnsafeStorages() {}
 
-  /**
-   * An in-memory stand-in for a disk, whose contents a subclass can replace to simulate entries
-   * that vanish or reappear after a crash.
-   */
+  /// An in-memory stand-in for a disk, whose contents a subclass can replace to simulate entries
+  /// that vanish or reappear after a crash.
   private abstract static class RebuildableMedium extends MemoryMedium {
-    /** Replaces the storage with a new one that holds the given log, term and vote. */
+    /// Replaces the storage with a new one that holds the given log, term and vote.
     void rebuild(List<EntryBatch> log, Ballot ballot) {
       try {
         NonDurableMemoryStorage next = new NonDurableMemoryStorage();
@@ -79,7 +76,7 @@ final class CrashUnsafeStorages {
       }
     }
 
-    /** Reads the entire log as one batch per entry. */
+    /// Reads the entire log as one batch per entry.
     List<EntryBatch> entries(RaftStorage storage) {
       List<EntryBatch> all = new ArrayList<>();
       try {

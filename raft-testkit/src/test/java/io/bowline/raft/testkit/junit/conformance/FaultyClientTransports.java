@@ -11,11 +11,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Faulty transports that each violate a rule about clients. */
+/// Faulty transports that each violate a rule about clients.
 final class FaultyClientTransports {
   private FaultyClientTransports() {}
 
-  /** Keeps a client's state after the connection has closed. */
+  /// Keeps a client's state after the connection has closed.
   static final class HidesClosedClients extends WithClients {
     HidesClosedClients(LoopbackNet net, @Nullable String address) {
       super(net, address);
@@ -84,7 +84,7 @@ final class FaultyClientTransports {
     }
   }
 
-  /** Connects clients to its own host, and limits their unanswered requests. */
+  /// Connects clients to its own host, and limits their unanswered requests.
   abstract static class WithClients extends LoopbackTransport implements ClientTransportProvider {
     private static final int MAX_UNANSWERED = 1_024;
 

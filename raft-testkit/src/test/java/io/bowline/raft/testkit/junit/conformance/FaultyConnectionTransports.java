@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Faulty transports that each violate a rule about handshakes, peer identity or reconnecting. */
+/// Faulty transports that each violate a rule about handshakes, peer identity or reconnecting.
 final class FaultyConnectionTransports {
   private FaultyConnectionTransports() {}
 
@@ -251,10 +251,9 @@ final class FaultyConnectionTransports {
     }
   }
 
-  /**
-   * A faulty transport that never answers a peer that connected too early. It ignores handshake
-   * requests on connections whose peers tried to send before this transport opened its first group.
-   */
+  /// A faulty transport that never answers a peer that connected too early. It ignores handshake
+  /// requests on connections whose peers tried to send before this transport opened its first
+  /// group.
   static final class ForgetsHellos extends LoopbackTransport {
     private final long sendsAtStart = net.sends.get();
     private volatile @Nullable List<LoopbackConnection> forgotten;

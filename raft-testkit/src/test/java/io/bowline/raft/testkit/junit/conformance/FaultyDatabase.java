@@ -19,7 +19,7 @@ import java.util.Properties;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 
-/** Counts words in maps that each commit rewrites to one file, with one deliberate fault. */
+/// Counts words in maps that each commit rewrites to one file, with one deliberate fault.
 final class FaultyDatabase implements StateMachine<String, Long>, SyncableState, AutoCloseable {
   enum Fault {
     COMMITS_BEFORE_RECORDS,

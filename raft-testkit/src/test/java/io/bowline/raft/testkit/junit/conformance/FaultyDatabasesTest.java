@@ -11,7 +11,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Checks that {@link DurableStateConformance} fails each broken database, for the right reason. */
+/// Checks that [DurableStateConformance] fails each broken database, for the right reason.
 @Tag("slow")
 class FaultyDatabasesTest {
   private static final String KILL_TEST = "killedProcessRecoversAConsistentState";

@@ -16,7 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Faulty transports that each violate a rule about message delivery, ordering or queueing. */
+/// Faulty transports that each violate a rule about message delivery, ordering or queueing.
 final class FaultyDeliveryTransports {
   private FaultyDeliveryTransports() {}
 
@@ -199,7 +199,7 @@ final class FaultyDeliveryTransports {
     }
   }
 
-  /** Delivers on the sender's thread, so that the defect shows however threads are scheduled. */
+  /// Delivers on the sender's thread, so that the defect shows however threads are scheduled.
   static final class DeliversAfterClose extends LoopbackTransport {
     private final Set<LoopbackTransport> reached = ConcurrentHashMap.newKeySet();
 
@@ -305,7 +305,7 @@ final class FaultyDeliveryTransports {
     return message instanceof Message.AppendEntries append ? append.entries().byteLength() : 0;
   }
 
-  /** Only a cluster's load exhausts the budget, with its first burst and thus for every seed. */
+  /// Only a cluster's load exhausts the budget, with its first burst and thus for every seed.
   static final class LeaksReceiveBudget extends LoopbackTransport {
     private final AtomicLong budget = new AtomicLong(6 << 20);
 

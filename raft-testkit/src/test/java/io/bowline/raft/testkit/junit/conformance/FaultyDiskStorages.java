@@ -23,10 +23,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/**
- * Faulty storages, each made by wrapping the production storage or its disk to introduce one
- * defect.
- */
+/// Faulty storages, each made by wrapping the production storage or its disk to introduce one
+/// defect.
 final class FaultyDiskStorages {
   private static final Path DIRECTORY = Path.of("/data/kit");
 
@@ -78,7 +76,7 @@ final class FaultyDiskStorages {
     return new SegmentedStorage(disk, DIRECTORY, options, Runnable::run);
   }
 
-  /** Wraps an open storage to introduce a defect. */
+  /// Wraps an open storage to introduce a defect.
   private interface StorageWrapper {
     RaftStorage wrap(RaftStorage storage);
   }
@@ -116,10 +114,8 @@ final class FaultyDiskStorages {
     }
   }
 
-  /**
-   * Imitates a storage without checksums, which recovers a torn entry with only part of its
-   * payload.
-   */
+  /// Imitates a storage without checksums, which recovers a torn entry with only part of its
+  /// payload.
   private static StorageMedium torn() {
     List<EntryBatch> inFlight = new ArrayList<>();
     return StorageMedium.onDisk(
@@ -177,10 +173,8 @@ final class FaultyDiskStorages {
     }
   }
 
-  /**
-   * A faulty disk that retries a failed fsync and so loses data. The retry succeeds without writing
-   * anything, because the failure marked the pages clean.
-   */
+  /// A faulty disk that retries a failed fsync and so loses data. The retry succeeds without
+  /// writing anything, because the failure marked the pages clean.
   private static final class RetriesFsync extends FsyncInterceptingDisk {
     RetriesFsync(Disk disk) {
       super(disk);

@@ -29,7 +29,7 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Faulty in-memory storages that each violate one method's contract, without needing a crash. */
+/// Faulty in-memory storages that each violate one method's contract, without needing a crash.
 final class FaultyMemoryStorages {
   private static final String RANDOM_MODEL_TEST = "randomOperationsAndRestartsMatchModel";
 
@@ -134,7 +134,7 @@ final class FaultyMemoryStorages {
 
   private FaultyMemoryStorages() {}
 
-  /** Base class for providers that override one method with faulty behavior. */
+  /// Base class for providers that override one method with faulty behavior.
   private static class FaultyProvider extends ForwardingStorage.Provider {
     FaultyProvider(StorageProvider place) {
       super(place);

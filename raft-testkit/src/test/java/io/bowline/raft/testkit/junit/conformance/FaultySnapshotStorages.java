@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 
-/** Faulty storages that wrap the production storage, and each break a rule about snapshots. */
+/// Faulty storages that wrap the production storage, and each break a rule about snapshots.
 final class FaultySnapshotStorages {
   private static final String COMPACTION = "compactionKeepsLaterEntries";
   private static final String READ_BELOW_START = "readBelowLogStartIsEmpty";
@@ -65,7 +65,7 @@ final class FaultySnapshotStorages {
 
   private FaultySnapshotStorages() {}
 
-  /** Returns a medium with a correct storage that never discards a compacted entry. */
+  /// Returns a medium with a correct storage that never discards a compacted entry.
   static StorageMedium neverCompacts() {
     return medium(storage ->
         new WithCompaction(storage) {
@@ -83,7 +83,7 @@ final class FaultySnapshotStorages {
     return medium(disk -> disk, defect);
   }
 
-  /** Returns a medium that simulates no crash, which keeps each run of the kit short. */
+  /// Returns a medium that simulates no crash, which keeps each run of the kit short.
   private static StorageMedium medium(UnaryOperator<Disk> view, UnaryOperator<RaftStorage> defect) {
     StorageOptions options = StorageOptions.defaults().withSegmentBytes(64 << 10);
     StorageProvider provider =
@@ -99,7 +99,7 @@ final class FaultySnapshotStorages {
         };
   }
 
-  /** Hides the snapshots from recovery until the log depends on one. */
+  /// Hides the snapshots from recovery until the log depends on one.
   private static StorageMedium ignoresUninstalledSnapshots() {
     AtomicBoolean isNeeded = new AtomicBoolean();
     return medium(

@@ -13,19 +13,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Checks that each storage conformance test detects a defect, and that each defect fails only the
- * expected tests.
- */
+/// Checks that each storage conformance test detects a defect, and that each defect fails only the
+/// expected tests.
 @Tag("slow")
 class FaultyStoragesTest {
   private static Supplier<StorageMedium> underTest = MemoryMedium::new;
 
-  /**
-   * The storage conformance tests, applied to a deliberately faulty storage. They are meant to
-   * fail, so only {@link ConformanceRun} runs them; the class name does not match the build's test
-   * pattern.
-   */
+  /// The storage conformance tests, applied to a deliberately faulty storage. They are meant to
+  /// fail, so only [ConformanceRun] runs them; the class name does not match the build's test
+  /// pattern.
   static class Kit extends StorageConformance {
     @Override
     protected StorageMedium medium() {

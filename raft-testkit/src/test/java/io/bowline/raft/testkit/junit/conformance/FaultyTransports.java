@@ -4,19 +4,17 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Lists the deliberately faulty transports and the conformance tests that must detect each one. */
+/// Lists the deliberately faulty transports and the conformance tests that must detect each one.
 final class FaultyTransports {
-  /** Creates a transport on the given loopback network. */
+  /// Creates a transport on the given loopback network.
   interface Factory {
     LoopbackTransport create(LoopbackNet net, @Nullable String address);
   }
 
-  /**
-   * A transport that deliberately violates one conformance rule.
-   *
-   * @param defect a description of the defect
-   * @param detectedBy the conformance tests that must fail; all others must not
-   */
+  /// A transport that deliberately violates one conformance rule.
+  ///
+  /// @param defect a description of the defect
+  /// @param detectedBy the conformance tests that must fail; all others must not
   record FaultyTransport(String defect, Factory factory, Set<String> detectedBy) {
     @Override
     public String toString() {
@@ -32,7 +30,7 @@ final class FaultyTransports {
           FaultyDeliveryTransports.LeaksReceiveBudget::new,
           FaultyTransportsTest.CLUSTER_TEST);
 
-  /** The longest runs come first, so that the others overlap with them. */
+  /// The longest runs come first, so that the others overlap with them.
   static final List<FaultyTransport> ALL =
       List.of(
           LEAKS_RECEIVE_BUDGET,

@@ -25,10 +25,8 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/**
- * Checks that each transport conformance test detects a defect, and that each defect fails only the
- * expected tests.
- */
+/// Checks that each transport conformance test detects a defect, and that each defect fails only
+/// the expected tests.
 @Tag("slow")
 class FaultyTransportsTest {
   // Several conformance suites can run at once, because they mostly wait and need little CPU.
@@ -37,17 +35,15 @@ class FaultyTransportsTest {
   static final String CLUSTER_TEST = "clusterRecoversFromRandomFaults";
   static final String REDIAL_TEST = "peerIsDialledAgainAfterLongAbsence";
 
-  /** Shortens the waits that do not follow {@code patience()}. */
+  /// Shortens the waits that do not follow `patience()`.
   private static final Duration MAX_WAIT = Duration.ofSeconds(10);
 
   private static final ThreadLocal<FaultyTransport> UNDER_TEST = new ThreadLocal<>();
   private static final Map<FaultyTransport, ConformanceRun> RUNS = new ConcurrentHashMap<>();
 
-  /**
-   * The transport conformance tests, applied to a deliberately faulty transport. They are meant to
-   * fail, so only {@link ConformanceRun} runs them; the class name does not match the build's test
-   * pattern.
-   */
+  /// The transport conformance tests, applied to a deliberately faulty transport. They are meant to
+  /// fail, so only [ConformanceRun] runs them; the class name does not match the build's test
+  /// pattern.
   static class Kit extends TransportConformance {
     private final LoopbackNet net = new LoopbackNet();
     private boolean hasCable;

@@ -28,7 +28,7 @@ import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** Forwards every call to another storage. Subclasses override a method to introduce a defect. */
+/// Forwards every call to another storage. Subclasses override a method to introduce a defect.
 class ForwardingStorage extends MinimalStorage {
   final RaftStorage storage;
 
@@ -36,7 +36,7 @@ class ForwardingStorage extends MinimalStorage {
     this.storage = storage;
   }
 
-  /** A forwarding provider whose subclasses can wrap each storage that it opens. */
+  /// A forwarding provider whose subclasses can wrap each storage that it opens.
   static class Provider implements StorageProvider {
     final StorageProvider delegate;
 

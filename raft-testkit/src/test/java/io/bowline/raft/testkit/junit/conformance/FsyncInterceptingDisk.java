@@ -7,13 +7,13 @@ import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.ForwardingDiskFile;
 import java.io.IOException;
 
-/** A forwarding disk whose subclasses can override the behavior of fsync. */
+/// A forwarding disk whose subclasses can override the behavior of fsync.
 class FsyncInterceptingDisk extends ForwardingDisk {
   FsyncInterceptingDisk(Disk disk) {
     super(disk);
   }
 
-  /** Handles every fsync of a file on this disk. */
+  /// Handles every fsync of a file on this disk.
   void force(DiskFile file) throws IOException {
     file.force();
   }

@@ -18,7 +18,7 @@ import java.util.Properties;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 
-/** Counts words in memory and can hold writes, with at most one deliberate fault. */
+/// Counts words in memory and can hold writes, with at most one deliberate fault.
 final class HoldingDatabase implements StateMachine<String, Long>, SyncableState {
   enum Fault {
     NONE,

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Checks that {@link DurableStateConformance} and the simulator fail wrong ways to hold writes. */
+/// Checks that [DurableStateConformance] and the simulator fail wrong ways to hold writes.
 class HoldingDatabasesTest {
   @SuppressWarnings("JUnitMethodInvoked") // runs a test outside JUnit on purpose
   private static void runHoldingTests(Fault fault, Path root) throws Exception {

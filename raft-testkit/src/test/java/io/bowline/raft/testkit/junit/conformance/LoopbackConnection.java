@@ -13,21 +13,17 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A connection between two loopback transports, with a bounded queue per direction and a link per
- * group at each end.
- */
+/// A connection between two loopback transports, with a bounded queue per direction and a link per
+/// group at each end.
 final class LoopbackConnection {
-  /** A queued handshake message, host message, Raft message or rejection. */
+  /// A queued handshake message, host message, Raft message or rejection.
   private record Item(GroupId group, Object content, long bytes) {}
 
-  /**
-   * Tells the other end that a group's handshake was rejected. {@code notServed} means that the
-   * group is not open here, so the connecting side should retry later.
-   */
+  /// Tells the other end that a group's handshake was rejected. `notServed` means that the group is
+  /// not open here, so the connecting side should retry later.
   record Refusal(String reason, boolean notServed) {}
 
-  /** A host message, which belongs to no group. */
+  /// A host message, which belongs to no group.
   record HostMessage(NodeId from, Payload bytes) {}
 
   private static final long HEADER_BYTES = 64;
@@ -73,10 +69,8 @@ final class LoopbackConnection {
     return linksOf(isDialled).get(group);
   }
 
-  /**
-   * Returns the group's endpoint on the connecting side if {@code isDialled}, or else on the
-   * accepting side. Creates it if necessary.
-   */
+  /// Returns the group's endpoint on the connecting side if `isDialled`, or else on the accepting
+  /// side. Creates it if necessary.
   LoopbackLink getOrCreateLink(boolean isDialled, GroupId group) {
     return linksOf(isDialled).computeIfAbsent(group, g -> new LoopbackLink(this, isDialled, g));
   }
@@ -85,10 +79,8 @@ final class LoopbackConnection {
     return linksOf(isDialled).remove(group);
   }
 
-  /**
-   * Removes and returns the endpoints of all groups on the connecting side if {@code isDialled}, or
-   * else on the accepting side.
-   */
+  /// Removes and returns the endpoints of all groups on the connecting side if `isDialled`, or else
+  /// on the accepting side.
   List<LoopbackLink> takeLinks(boolean isDialled) {
     List<LoopbackLink> links = new ArrayList<>(linksOf(isDialled).values());
     linksOf(isDialled).clear();
@@ -107,15 +99,13 @@ final class LoopbackConnection {
     out.add(new Item(TransportTestHost.GROUP, message, HEADER_BYTES + message.bytes().length()));
   }
 
-  /**
-   * Queues a message, or drops it if the queue is full. An empty queue accepts a message of any
-   * size.
-   */
+  /// Queues a message, or drops it if the queue is full. An empty queue accepts a message of any
+  /// size.
   boolean offer(boolean byDialer, GroupId group, Message message) {
     return !closed && (byDialer ? out : back).offer(group, message);
   }
 
-  /** Returns the bytes that the dialer has queued, including those that a close has dropped. */
+  /// Returns the bytes that the dialer has queued, including those that a close has dropped.
   long queuedBytes() {
     synchronized (out) {
       return out.queuedBytes;
@@ -126,7 +116,7 @@ final class LoopbackConnection {
     return closed;
   }
 
-  /** Returns whether the proxy broke the connection, as opposed to a transport closing it. */
+  /// Returns whether the proxy broke the connection, as opposed to a transport closing it.
   boolean wasCut() {
     return wasCut;
   }
@@ -144,10 +134,8 @@ final class LoopbackConnection {
     }
   }
 
-  /**
-   * Resumes delivering queued messages after the test has changed how many bytes its
-   * fault-injecting proxy lets through.
-   */
+  /// Resumes delivering queued messages after the test has changed how many bytes its
+  /// fault-injecting proxy lets through.
   void resumeDelivery() {
     out.run();
     back.run();

@@ -7,25 +7,21 @@ import io.bowline.raft.transport.GroupLink;
 import io.bowline.raft.transport.HandshakeMessage;
 import org.jspecify.annotations.Nullable;
 
-/** One end of a loopback connection, for one group. */
+/// One end of a loopback connection, for one group.
 final class LoopbackLink implements GroupLink {
   final LoopbackConnection connection;
   private final boolean isDialled;
   private final GroupId group;
 
-  /**
-   * The latest handshake request from the side that opened the connection. Set only on the
-   * accepting side.
-   */
+  /// The latest handshake request from the side that opened the connection. Set only on the
+  /// accepting side.
   volatile HandshakeMessage.@Nullable Hello hello;
 
-  /** Whether the transport handler has been notified of this link. */
+  /// Whether the transport handler has been notified of this link.
   volatile boolean handlerNotified;
 
-  /**
-   * The iteration of the transport's connect loop in which the handshake was rejected, used to time
-   * the retry. It is 0 if no retry is pending.
-   */
+  /// The iteration of the transport's connect loop in which the handshake was rejected, used to
+  /// time the retry. It is 0 if no retry is pending.
   volatile int refusedAtTick;
 
   private volatile @Nullable Peer admitted;

@@ -14,24 +14,20 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The in-process network shared by the loopback transports of one test: addresses, proxies and
- * logged rejections.
- */
+/// The in-process network shared by the loopback transports of one test: addresses, proxies and
+/// logged rejections.
 final class LoopbackNet {
   private static final ThreadFactory THREADS =
       Thread.ofPlatform().daemon().name("loopback").factory();
 
-  /** Idle threads end soon, because no test closes its network, and thousands would pile up. */
+  /// Idle threads end soon, because no test closes its network, and thousands would pile up.
   final ExecutorService pool =
       new ThreadPoolExecutor(
           0, Integer.MAX_VALUE, 200, TimeUnit.MILLISECONDS, new SynchronousQueue<>(), THREADS);
 
   final List<String> refusals = new CopyOnWriteArrayList<>();
 
-  /**
-   * Counts calls to {@code send}. Serves as a logical clock that is independent of machine load.
-   */
+  /// Counts calls to `send`. Serves as a logical clock that is independent of machine load.
   final AtomicLong sends = new AtomicLong();
 
   private final Map<String, LoopbackTransport> listening = new ConcurrentHashMap<>();
@@ -52,10 +48,8 @@ final class LoopbackNet {
     listening.remove(address, transport);
   }
 
-  /**
-   * Returns the transport reachable at the address, directly or through a proxy, or null if there
-   * is none.
-   */
+  /// Returns the transport reachable at the address, directly or through a proxy, or null if there
+  /// is none.
   @Nullable LoopbackTransport resolve(String address) {
     LoopbackCable cable = cables.get(address);
     return listening.get(cable == null ? address : cable.target);
@@ -71,10 +65,8 @@ final class LoopbackNet {
     return cable;
   }
 
-  /**
-   * Records that a connection was rejected, once for each of the two transports, as both would log
-   * it.
-   */
+  /// Records that a connection was rejected, once for each of the two transports, as both would log
+  /// it.
   void logRefusal(LoopbackTransport one, LoopbackTransport other, String reason) {
     for (LoopbackTransport side : List.of(one, other)) {
       String line = side.address() + " logged: " + reason;

@@ -12,10 +12,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.TestInfo;
 
-/**
- * Checks that the loopback transport conforms without the defects that {@link FaultyTransports}
- * adds to it.
- */
+/// Checks that the loopback transport conforms without the defects that [FaultyTransports] adds to
+/// it.
 class LoopbackTransportConformanceTest extends TransportConformance {
   private final LoopbackNet net = new LoopbackNet();
 

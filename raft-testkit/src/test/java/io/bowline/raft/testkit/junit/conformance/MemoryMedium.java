@@ -6,15 +6,13 @@ import io.bowline.raft.testkit.NonDurableMemoryStorage;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * An in-memory medium that keeps its data across simulated process kills and power cuts. Subclasses
- * override a method to introduce a defect.
- */
+/// An in-memory medium that keeps its data across simulated process kills and power cuts.
+/// Subclasses override a method to introduce a defect.
 class MemoryMedium implements StorageMedium {
   private final List<RaftStorage> open = new ArrayList<>();
   NonDurableMemoryStorage memory = new NonDurableMemoryStorage();
 
-  /** Lets a subclass wrap each storage that is opened. */
+  /// Lets a subclass wrap each storage that is opened.
   RaftStorage wrap(RaftStorage storage) {
     return storage;
   }
@@ -30,7 +28,7 @@ class MemoryMedium implements StorageMedium {
     };
   }
 
-  /** Closes all open storages, because a process releases its locks when it exits. */
+  /// Closes all open storages, because a process releases its locks when it exits.
   final void release() {
     open.forEach(RaftStorage::close);
     open.clear();

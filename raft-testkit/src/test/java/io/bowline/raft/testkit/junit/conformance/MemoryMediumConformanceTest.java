@@ -1,9 +1,6 @@
 package io.bowline.raft.testkit.junit.conformance;
 
-/**
- * Checks that {@link MemoryMedium} conforms without the defects that {@link FaultyMemoryStorages}
- * adds to it.
- */
+/// Checks that [MemoryMedium] conforms without the defects that [FaultyMemoryStorages] adds to it.
 class MemoryMediumConformanceTest extends StorageConformance {
   @Override
   protected StorageMedium medium() {

@@ -4,7 +4,7 @@ import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.segmented.SegmentedStorage;
 import java.nio.file.Path;
 
-/** Tests the default storage, with small segments so that the tests cross segment boundaries. */
+/// Tests the default storage, with small segments so that the tests cross segment boundaries.
 class SegmentedStorageConformanceTest extends StorageConformance {
   @Override
   protected StorageMedium medium() {

@@ -18,10 +18,8 @@ import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.util.random.RandomGenerator;
 
-/**
- * Runs the storage conformance tests on one group's part of a log that several Raft groups can
- * share. Log files are small, so that the tests span several.
- */
+/// Runs the storage conformance tests on one group's part of a log that several Raft groups can
+/// share. Log files are small, so that the tests span several.
 class SharedLogConformanceTest extends StorageConformance {
   private static final Path DIRECTORY = Path.of("/data/host");
 
@@ -32,7 +30,7 @@ class SharedLogConformanceTest extends StorageConformance {
     return StorageMedium.onDisk(SingleGroupProvider::new);
   }
 
-  /** Opens and closes the shared log together with its only group. */
+  /// Opens and closes the shared log together with its only group.
   private final class SingleGroupProvider implements StorageProvider {
     private interface Opening {
       RaftStorage open(StorageProvider provider) throws StorageException;

@@ -5,18 +5,16 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/**
- * Runs many more {@linkplain StorageHistory random histories} on the built-in logs than the
- * conformance tests do.
- *
- * <p>By default it runs the seeds 1 to 200. {@code -Dbowline.seed} runs one seed, or gives the
- * first seed if {@code -Dbowline.seeds} gives their number.
- */
+/// Runs many more [random histories][StorageHistory] on the built-in logs than the conformance
+/// tests do.
+///
+/// By default it runs the seeds 1 to 200. `-Dbowline.seed` runs one seed, or gives the first seed
+/// if `-Dbowline.seeds` gives their number.
 @Tag("slow")
 class StorageHistoriesTest {
   private static final int DEFAULT_SEEDS = 200;
 
-  /** A long log takes several times as long as the rest of a history. */
+  /// A long log takes several times as long as the rest of a history.
   private static final int SEEDS_PER_LONG_LOG = 20;
 
   @Test

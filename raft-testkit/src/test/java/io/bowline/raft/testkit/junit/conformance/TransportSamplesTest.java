@@ -20,9 +20,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/**
- * Fails when a release adds a kind of message, or a field, that the transport kit does not send.
- */
+/// Fails when a release adds a kind of message, or a field, that the transport kit does not send.
 class TransportSamplesTest {
   private static final NodeId N1 = NodeId.of("n1");
   private static final List<Message> MESSAGES =
@@ -63,7 +61,7 @@ class TransportSamplesTest {
     return gaps(type.getSimpleName(), type, samples);
   }
 
-  /** Lists what the samples leave out of the type, its subtypes and, recursively, their fields. */
+  /// Lists what the samples leave out of the type, its subtypes and, recursively, their fields.
   @SuppressWarnings("MixedMutabilityReturnType") // callers only read the list
   private static List<String> gaps(String path, Class<?> type, List<?> samples)
       throws ReflectiveOperationException {

@@ -22,7 +22,7 @@ import org.h2.mvstore.Cursor;
 import org.h2.mvstore.MVMap;
 import org.h2.mvstore.MVStore;
 
-/** Counts words in H2's MVStore. This is the database example of docs/guide/low-level.md. */
+/// Counts words in H2's MVStore. This is the database example of docs/guide/low-level.md.
 final class WordCountDatabase implements StateMachine<String, Long>, SyncableState, AutoCloseable {
   private static final HexFormat HEX = HexFormat.of();
   private static final int RESTORE_TRANSACTION_BYTES = 4 << 20;
@@ -87,7 +87,7 @@ final class WordCountDatabase implements StateMachine<String, Long>, SyncableSta
     return database.getFileStore().size(); // the file is not compressed
   }
 
-  /** Returns a hash of all counts, for tests. */
+  /// Returns a hash of all counts, for tests.
   long fingerprint() {
     return new TreeMap<>(counts).toString().hashCode();
   }
@@ -141,7 +141,7 @@ final class WordCountDatabase implements StateMachine<String, Long>, SyncableSta
     database.commit();
   }
 
-  /** Call this after closing the node. It discards the writes of a batch that failed. */
+  /// Call this after closing the node. It discards the writes of a batch that failed.
   @Override
   public void close() {
     database.rollback();

@@ -11,11 +11,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that the guide's database example meets the contract of {@link DurableState}. */
+/// Tests that the guide's database example meets the contract of [DurableState].
 class WordCountDatabaseTest {
   @TempDir private Path root;
 
-  /** Commands with one library record. Decoding the command "fail" throws. */
+  /// Commands with one library record. Decoding the command "fail" throws.
   private static final class Batch implements CommittedBatch<String, Long> {
     private final String[] words;
     private int position = -1;

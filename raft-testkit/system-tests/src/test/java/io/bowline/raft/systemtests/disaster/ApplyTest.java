@@ -34,10 +34,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/**
- * Disturbs a plan in which n3 restores g0 from a backup and its log, and recovers g1 with the
- * database of n2. In a host directory, both nodes also keep their replicas of g2.
- */
+/// Disturbs a plan in which n3 restores g0 from a backup and its log, and recovers g1 with the
+/// database of n2. In a host directory, both nodes also keep their replicas of g2.
 @Tag("slow")
 class ApplyTest {
   private static final NodeId N2 = NodeId.of("n2");
@@ -233,7 +231,7 @@ class ApplyTest {
     return new ProcessBuilder(command).inheritIO().start().waitFor() == 0;
   }
 
-  /** The logs of g0 and g1 are compacted, and n2 lacks their last writes. */
+  /// The logs of g0 and g1 are compacted, and n2 lacks their last writes.
   private void writeHistory(Layout layout) throws Exception {
     Topology topology = new Topology(layout, State.DATABASE, 3, 3);
     try (HistoryWriter cluster = new HistoryWriter(topology, temp.resolve("history"))) {
@@ -250,7 +248,7 @@ class ApplyTest {
     }
   }
 
-  /** Starts again from the history, and makes the plan's copies. */
+  /// Starts again from the history, and makes the plan's copies.
   private void strikeAndPlan() throws Exception {
     FileTrees.delete(temp.resolve("disaster"));
     damage = new Damage(history, temp.resolve("disaster"));

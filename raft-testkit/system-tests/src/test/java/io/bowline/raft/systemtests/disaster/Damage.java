@@ -38,19 +38,19 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
-/** Damages a copy of a history, and remembers which bytes are gone. Paths are relative. */
+/// Damages a copy of a history, and remembers which bytes are gone. Paths are relative.
 final class Damage {
-  /** Changed bytes of one file, or all bytes under a deleted directory. */
+  /// Changed bytes of one file, or all bytes under a deleted directory.
   private record Range(Path path, int start, int end) {}
 
-  /** Begins a row that only an outvoted database has. */
+  /// Begins a row that only an outvoted database has.
   static final String WRONG = "!";
 
   final History history;
   final Path root;
   final Set<String> lostNodes = new TreeSet<>();
 
-  /** What was done, for the report of a failure. */
+  /// What was done, for the report of a failure.
   final List<String> steps = new ArrayList<>();
 
   private final Map<String, FoundingId> outvotedIds = new TreeMap<>();
@@ -89,7 +89,7 @@ final class Damage {
     steps.add("which is in entry " + entry.index());
   }
 
-  /** Zeroes the entry's block, and the rest of its file. */
+  /// Zeroes the entry's block, and the rest of its file.
   void zeroFrom(Entry entry) throws IOException {
     Block block = entry.block();
     steps.add("zero " + block.file() + " from " + block.start() + ", entry " + entry.index());
@@ -100,10 +100,8 @@ final class Damage {
     firstZeroedBlocks.add(block);
   }
 
-  /**
-   * Marks a replica as outvoted. If it has a database, its first row gets {@link #WRONG} in place
-   * of its first character.
-   */
+  /// Marks a replica as outvoted. If it has a database, its first row gets [#WRONG] in place of its
+  /// first character.
   void outvote(Directory directory, String group) throws IOException {
     Path log = root.resolve(directory.log());
     Path snapshots = log.resolve(SnapshotFiles.DIRECTORY);
@@ -124,7 +122,7 @@ final class Damage {
     }
   }
 
-  /** Returns whether a log directory still says that a replica of the group was outvoted. */
+  /// Returns whether a log directory still says that a replica of the group was outvoted.
   boolean showsOutvoted(String group) throws IOException {
     for (String node : survivingNodes()) {
       Path log = history.topology().directory(node, group).log();
@@ -167,7 +165,7 @@ final class Damage {
     }
   }
 
-  /** Renews all replicas, as an operator may have tried first. That loses no entry. */
+  /// Renews all replicas, as an operator may have tried first. That loses no entry.
   void renew(Directory directory, RandomGenerator random) throws IOException {
     Path log = root.resolve(directory.log());
     if (directory.isShared()) {
@@ -178,10 +176,9 @@ final class Damage {
     steps.add("renew " + directory.log());
   }
 
-  /**
-   * Replaces a corrupt host directory by its salvaged copy, as an earlier plan for other groups, or
-   * an earlier release, may have done. No command salvages without a plan, so this uses reflection.
-   */
+  /// Replaces a corrupt host directory by its salvaged copy, as an earlier plan for other groups,
+  /// or an earlier release, may have done. No command salvages without a plan, so this uses
+  /// reflection.
   void salvage(Directory directory, RandomGenerator random) throws IOException {
     Path log = root.resolve(directory.log());
     if (!Files.exists(log) || isIntact(log)) {
@@ -225,7 +222,7 @@ final class Damage {
     return hits(block.file(), block.start(), block.end());
   }
 
-  /** Returns the block from which a file in the directory has been zeroed, if there is one. */
+  /// Returns the block from which a file in the directory has been zeroed, if there is one.
   Optional<Block> firstZeroedIn(Path directory) {
     return firstZeroedBlocks.stream().filter(one -> one.file().startsWith(directory)).findFirst();
   }
@@ -238,7 +235,7 @@ final class Damage {
     return ranges.stream().anyMatch(range -> range.path.startsWith(directory));
   }
 
-  /** Takes two intact blocks of one log, in either order. */
+  /// Takes two intact blocks of one log, in either order.
   boolean hitsBetween(Block one, Block other) {
     return ranges.stream()
         .anyMatch(range ->
@@ -254,12 +251,12 @@ final class Damage {
     return history.topology().nodes().stream().filter(node -> !lostNodes.contains(node)).toList();
   }
 
-  /** Lists files by their relative paths. */
+  /// Lists files by their relative paths.
   List<Path> files(Path directory, String suffix) throws IOException {
     return FileTrees.files(root.resolve(directory), suffix).stream().map(root::relativize).toList();
   }
 
-  /** Returns the segments of an archive's directory or folder, oldest first. */
+  /// Returns the segments of an archive's directory or folder, oldest first.
   static List<Path> archiveSegments(Path root, Path directory) throws IOException {
     return FileTrees.files(root.resolve(directory)).stream()
         .filter(file -> file.toString().matches(".*\\.(entries|open)"))

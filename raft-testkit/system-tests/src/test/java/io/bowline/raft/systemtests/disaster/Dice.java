@@ -3,7 +3,7 @@ package io.bowline.raft.systemtests.disaster;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Seeded random choices. */
+/// Seeded random choices.
 record Dice(SplittableRandom random) {
   Dice(long seed) {
     this(new SplittableRandom(seed));
@@ -13,7 +13,7 @@ record Dice(SplittableRandom random) {
     return random.nextInt(100) < chance;
   }
 
-  /** Both bounds are inclusive. */
+  /// Both bounds are inclusive.
   int between(int low, int high) {
     return random.nextInt(low, high + 1);
   }
@@ -22,7 +22,7 @@ record Dice(SplittableRandom random) {
     return choices.get(random.nextInt(choices.size()));
   }
 
-  /** Returns dice whose use does not affect these. */
+  /// Returns dice whose use does not affect these.
   Dice split() {
     return new Dice(random.split());
   }

@@ -25,28 +25,24 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/**
- * Recovers a damaged cluster, starts it, and judges each group's rows.
- *
- * <p>The recovery must not fail, or change or delete old data. Each group must then have a prefix
- * of its committed writes, each applied once, and must accept a write. If it has less than the
- * runbook promises, the plan's verdict must name the file at fault. If that verdict says that it
- * keeps every acknowledged write, it must. Both are excused if the oracle finds a log that was
- * shortened without a trace.
- */
+/// Recovers a damaged cluster, starts it, and judges each group's rows.
+///
+/// The recovery must not fail, or change or delete old data. Each group must then have a prefix of
+/// its committed writes, each applied once, and must accept a write. If it has less than the
+/// runbook promises, the plan's verdict must name the file at fault. If that verdict says that it
+/// keeps every acknowledged write, it must. Both are excused if the oracle finds a log that was
+/// shortened without a trace.
 final class Disaster {
-  /**
-   * What one group has after the recovery.
-   *
-   * @param forecast the plan's verdict, which is empty if no file of the group is left
-   * @param lostWrites the committed writes that it lacks, even if no file had them
-   */
+  /// What one group has after the recovery.
+  ///
+  /// @param forecast the plan's verdict, which is empty if no file of the group is left
+  /// @param lostWrites the committed writes that it lacks, even if no file had them
   record Result(Verdict verdict, Optional<LossVerdict> forecast, int keptWrites, int lostWrites) {
     boolean isForecast(LossVerdict.Kind kind) {
       return forecast.filter(one -> one.kind() == kind).isPresent();
     }
 
-    /** Returns whether the plan has named a file that had, or may have had, more. */
+    /// Returns whether the plan has named a file that had, or may have had, more.
     boolean wasWarned() {
       return isForecast(LossVerdict.Kind.PROBABLY_LOSES)
           || forecast.filter(one -> one.detail().matches(".*\\((damaged|fenced) .*")).isPresent();
@@ -63,7 +59,7 @@ final class Disaster {
   private final Map<String, Oracle> oracles = new TreeMap<>();
   private final Map<String, Result> results = new TreeMap<>();
 
-  /** {@code keeper} is the surviving host that has the backups and the archive. */
+  /// `keeper` is the surviving host that has the backups and the archive.
   Disaster(Damage damage, String keeper) throws IOException, ReflectiveOperationException {
     this.damage = damage;
     this.topology = damage.history.topology();
@@ -76,7 +72,7 @@ final class Disaster {
     }
   }
 
-  /** Returns the result of each group. A failure describes the whole disaster. */
+  /// Returns the result of each group. A failure describes the whole disaster.
   Map<String, Result> recover() {
     try {
       recoverAndCheckOldData();
@@ -172,7 +168,7 @@ final class Disaster {
     return kept;
   }
 
-  /** Names what the plans have met and decided, so that a run can show what it has covered. */
+  /// Names what the plans have met and decided, so that a run can show what it has covered.
   Set<String> coverage() {
     Set<String> met = new TreeSet<>(Set.of("the layout " + topology.layout()));
     for (Plan plan : operator.appliedPlans()) {

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Reports a sole voter's directory from a disk that fails. */
+/// Reports a sole voter's directory from a disk that fails.
 @Tag("slow")
 class FailingDiskTest {
   private static final int SECTOR = 4096;
@@ -159,7 +159,7 @@ class FailingDiskTest {
     return ends;
   }
 
-  /** Fails a limited number of the reads that cover one sector. */
+  /// Fails a limited number of the reads that cover one sector.
   private static final class BadSectorDisk extends ForwardingDisk {
     private final Path path;
     private final long offset;

@@ -8,14 +8,14 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Lists, copies and deletes directory trees. */
+/// Lists, copies and deletes directory trees.
 final class FileTrees {
-  /** These hold no data, and opening a lock file would drop a running host's lock. */
+  /// These hold no data, and opening a lock file would drop a running host's lock.
   private static final Set<String> IGNORED = Set.of("LOCK", "owner", "reserve");
 
   private FileTrees() {}
 
-  /** Returns the files under a path in the order of their names; none if it does not exist. */
+  /// Returns the files under a path in the order of their names; none if it does not exist.
   static List<Path> files(Path root) throws IOException {
     return walk(root).stream().filter(Files::isRegularFile).filter(FileTrees::isData).toList();
   }

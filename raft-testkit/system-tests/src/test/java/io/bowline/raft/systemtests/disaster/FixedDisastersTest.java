@@ -33,7 +33,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Recovers from a few chosen disasters, after which no intact write may be missing. */
+/// Recovers from a few chosen disasters, after which no intact write may be missing.
 class FixedDisastersTest {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path temp;
@@ -177,7 +177,7 @@ class FixedDisastersTest {
     assertThat(forecast(damage)).contains("may lose", "n2 (damaged log)");
   }
 
-  /** The groups of a host directory share one log, so a file of g1 also tells about g0. */
+  /// The groups of a host directory share one log, so a file of g1 also tells about g0.
   @ParameterizedTest
   @CsvSource({"OWN_DIRECTORY, g0", "HOST_DIRECTORY, g0", "HOST_DIRECTORY, g1"})
   void logThatEndsBeforeASnapshotOfTheSameTermDoesNotShowItsEnd(Layout layout, String group)
@@ -256,7 +256,7 @@ class FixedDisastersTest {
     damage.flipBit(entryOfWrite(damage.history, node, number));
   }
 
-  /** Finds one of g0's writes, which are numbered from 1, in a node's log. */
+  /// Finds one of g0's writes, which are numbered from 1, in a node's log.
   private static StoredReplica.Entry entryOfWrite(History history, String node, int number)
       throws IOException {
     StoredReplica replica =
@@ -264,7 +264,7 @@ class FixedDisastersTest {
     return replica.entries.get(history.writes().get("g0").get(number - 1).index());
   }
 
-  /** An unplanned election can make the history repeat a write, so g0 may have more. */
+  /// An unplanned election can make the history repeat a write, so g0 may have more.
   private static void assertKeepsAllIntactWrites(Damage damage, int writes) throws Exception {
     Disaster disaster = new Disaster(damage, "n3");
 

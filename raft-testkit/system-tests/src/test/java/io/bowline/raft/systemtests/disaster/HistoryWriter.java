@@ -37,10 +37,8 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
-/**
- * Takes a new cluster through the steps of a {@link History}. Each step repeats its attempts until
- * it has succeeded, so an unplanned election changes only the details.
- */
+/// Takes a new cluster through the steps of a [History]. Each step repeats its attempts until it
+/// has succeeded, so an unplanned election changes only the details.
 final class HistoryWriter implements AutoCloseable {
   enum Stop {
     GRACEFUL,
@@ -55,7 +53,7 @@ final class HistoryWriter implements AutoCloseable {
   private final Set<String> changingGroups = new TreeSet<>();
   private final Map<String, Archiver> archivers = new TreeMap<>();
 
-  /** The committed writes of each group. Empty until no more can commit. */
+  /// The committed writes of each group. Empty until no more can commit.
   private final Map<String, List<Row>> writes = new TreeMap<>();
 
   private final List<String> acknowledged = new ArrayList<>();
@@ -68,7 +66,7 @@ final class HistoryWriter implements AutoCloseable {
     this.hosts = new Hosts(topology, root);
   }
 
-  /** Starts all hosts, and bootstraps each group with one write. */
+  /// Starts all hosts, and bootstraps each group with one write.
   void bootstrap() throws IOException, RaftException {
     for (String node : topology.nodes()) {
       hosts.start(node);
@@ -86,12 +84,12 @@ final class HistoryWriter implements AutoCloseable {
     topology.groups().forEach(group -> write(group, 1));
   }
 
-  /** Sets the size of later commands, which decides how soon the replicas take snapshots. */
+  /// Sets the size of later commands, which decides how soon the replicas take snapshots.
   void padCommands(int bytes) {
     padding = bytes;
   }
 
-  /** Waits for every running member after each write, so that each block holds one write. */
+  /// Waits for every running member after each write, so that each block holds one write.
   void write(String group, int count) {
     steps.add("write " + count + " to " + group);
     for (int i = 0; i < count; i++) {
@@ -109,7 +107,7 @@ final class HistoryWriter implements AutoCloseable {
     return "<" + group + ":" + proposal + ">";
   }
 
-  /** Writes a command so large that each replica takes the snapshot that its level calls for. */
+  /// Writes a command so large that each replica takes the snapshot that its level calls for.
   void writeUpToSnapshot(String group) {
     int usual = padding;
     padding = 2 * Hosts.SNAPSHOT_BYTES;
@@ -118,13 +116,13 @@ final class HistoryWriter implements AutoCloseable {
     awaitMembers(group, status -> status.snapshots().newest() != null);
   }
 
-  /** Requests a full snapshot. */
+  /// Requests a full snapshot.
   void snapshot(String node, String group) {
     steps.add("snapshot " + group + " on " + node);
     hosts.replica(node, group).ifPresent(replica -> replica.snapshot().join());
   }
 
-  /** Takes a backup, which also leaves a full snapshot on that node. */
+  /// Takes a backup, which also leaves a full snapshot on that node.
   void backUp(String node, String group) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     long index = backUp(hosts.replica(node, group).orElseThrow(), bytes);
@@ -146,7 +144,7 @@ final class HistoryWriter implements AutoCloseable {
         });
   }
 
-  /** Lets the archive catch up. Like the archiver, takes a backup at first and after a gap. */
+  /// Lets the archive catch up. Like the archiver, takes a backup at first and after a gap.
   void archive(String group) throws IOException {
     steps.add("archive " + group);
     boolean isNew = !archivers.containsKey(group);
@@ -203,7 +201,7 @@ final class HistoryWriter implements AutoCloseable {
     settle();
   }
 
-  /** Makes the node lead, cuts it off, gives it entries that never commit, and stops it. */
+  /// Makes the node lead, cuts it off, gives it entries that never commit, and stops it.
   void depose(String node, String group, int entries, Stop how) throws IOException {
     steps.add("give " + node + " " + entries + " uncommitted entries of " + group);
     RaftNode<?, ?> leader = hosts.replica(node, group).orElseThrow();
@@ -219,7 +217,7 @@ final class HistoryWriter implements AutoCloseable {
     hosts.partition(Set.of());
   }
 
-  /** Leaves a joint membership on the leader and a learner only. No step may follow. */
+  /// Leaves a joint membership on the leader and a learner only. No step may follow.
   void beginToSwapVoter(String group, String leader, String voter, String learner) {
     changingGroups.add(group);
     steps.add(leader + " begins to swap " + voter + " for " + learner + " in " + group);
@@ -239,7 +237,7 @@ final class HistoryWriter implements AutoCloseable {
     reachesWhileLeading(proposer, _ -> joining.status().join().membership().isJoint());
   }
 
-  /** Transfers the leadership, and then separates the leader's side from the other hosts. */
+  /// Transfers the leadership, and then separates the leader's side from the other hosts.
   private NodeStatus leadMinority(String node, String group, Set<String> side) {
     hosts.partition(Set.of());
     await(node + " to lead " + group)
@@ -252,7 +250,7 @@ final class HistoryWriter implements AutoCloseable {
     return hosts.replica(node, group).orElseThrow().status().join();
   }
 
-  /** Waits for a condition, but returns false if the leader steps down first. */
+  /// Waits for a condition, but returns false if the leader steps down first.
   private static boolean reachesWhileLeading(RaftNode<?, ?> leader, Predicate<NodeStatus> goal) {
     return goal.test(
         await("the leader's log")
@@ -273,7 +271,7 @@ final class HistoryWriter implements AutoCloseable {
         members -> members.member(NodeId.of(node)) != null);
   }
 
-  /** Promotes a learner, and removes a voter, whose replica stays on its disk. */
+  /// Promotes a learner, and removes a voter, whose replica stays on its disk.
   void swapVoter(String group, String voter, String learner) {
     steps.add("swap " + voter + " for " + learner + " in " + group);
     change(
@@ -296,7 +294,7 @@ final class HistoryWriter implements AutoCloseable {
     settle();
   }
 
-  /** Stops a member, and replaces its files by a copy from before its last start. */
+  /// Stops a member, and replaces its files by a copy from before its last start.
   void restoreOldCopy(String node, String group) throws IOException, RaftException {
     Path copy = root.resolve("copy");
     stop(node, Stop.GRACEFUL);
@@ -308,7 +306,7 @@ final class HistoryWriter implements AutoCloseable {
     steps.add("restore the old copy of " + node);
   }
 
-  /** Runs a host that has an old copy until its peers have fenced it. */
+  /// Runs a host that has an old copy until its peers have fenced it.
   void fence(String node, String group) throws IOException, RaftException {
     steps.add("fence " + node);
     hosts.start(node);
@@ -321,7 +319,7 @@ final class HistoryWriter implements AutoCloseable {
     hosts.stop(node);
   }
 
-  /** Stops all hosts, and continues the only group from a stopped node's own directory. */
+  /// Stops all hosts, and continues the only group from a stopped node's own directory.
   void recoverAlone(String node, String group) throws IOException, RaftException {
     hosts.close();
     hosts.partition(Set.of());
@@ -355,7 +353,7 @@ final class HistoryWriter implements AutoCloseable {
     }
   }
 
-  /** Waits until each running member has stored and applied all that is committed. */
+  /// Waits until each running member has stored and applied all that is committed.
   private void awaitMembers(String group, Predicate<NodeStatus> isReady) {
     NodeStatus leader = hosts.leader(group).status().join();
     for (Member member : leader.membership().members()) {
@@ -373,7 +371,7 @@ final class HistoryWriter implements AutoCloseable {
     }
   }
 
-  /** Reads the truth from the leaders, because a write with an unknown outcome may be committed. */
+  /// Reads the truth from the leaders, because a write with an unknown outcome may be committed.
   private void recordWrites() {
     settle();
     topology.groups().forEach(group -> writes.put(group, hosts.read(group)));
@@ -381,7 +379,7 @@ final class HistoryWriter implements AutoCloseable {
         .containsAll(acknowledged);
   }
 
-  /** Stops all hosts, and returns the history. */
+  /// Stops all hosts, and returns the history.
   History finish(Stop how) throws IOException {
     if (writes.isEmpty()) {
       recordWrites();

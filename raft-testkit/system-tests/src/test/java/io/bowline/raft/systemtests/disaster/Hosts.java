@@ -37,12 +37,10 @@ import java.util.function.BiPredicate;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
-/**
- * Runs the hosts of a {@link Topology} in this JVM, with real files and loopback connections. The
- * election timeout is short to save time, so callers must expect a new leader at any moment.
- */
+/// Runs the hosts of a [Topology] in this JVM, with real files and loopback connections. The
+/// election timeout is short to save time, so callers must expect a new leader at any moment.
 final class Hosts implements AutoCloseable {
-  /** A replica takes a snapshot after this many bytes of entries. */
+  /// A replica takes a snapshot after this many bytes of entries.
   static final int SNAPSHOT_BYTES = 4096;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -55,7 +53,7 @@ final class Hosts implements AutoCloseable {
 
   final Rows rows;
 
-  /** Why directories or groups did not open. A damaged minority may refuse to start. */
+  /// Why directories or groups did not open. A damaged minority may refuse to start.
   final List<String> refusals = new ArrayList<>();
 
   private final Topology topology;
@@ -80,12 +78,12 @@ final class Hosts implements AutoCloseable {
         .atMost(TIMEOUT);
   }
 
-  /** Returns the first result that is present. */
+  /// Returns the first result that is present.
   static <T> T await(String what, Callable<Optional<T>> probe) {
     return await(what).until(probe, Optional::isPresent).orElseThrow();
   }
 
-  /** Starts a host, and resumes each replica that it stores. */
+  /// Starts a host, and resumes each replica that it stores.
   void start(String node) throws IOException, RaftException {
     RaftHost host =
         RaftHost.builder()
@@ -122,7 +120,7 @@ final class Hosts implements AutoCloseable {
     }
   }
 
-  /** Describes a replica on a running host, in the directory where its group belongs. */
+  /// Describes a replica on a running host, in the directory where its group belongs.
   GroupBuilder<?, ?> describe(String node, String group) {
     Directory directory = topology.directory(node, group);
     GroupId id = GroupId.of(group);
@@ -142,7 +140,7 @@ final class Hosts implements AutoCloseable {
         : builder.directory(root.resolve(directory.service(id.value())));
   }
 
-  /** Returns a gRPC transport that drops the messages which {@link #partition} forbids. */
+  /// Returns a gRPC transport that drops the messages which [#partition] forbids.
   private Transport transport(String node) {
     Transport real = GrpcTransport.builder().plaintext().listen(topology.address(node)).build();
     InvocationHandler filter =
@@ -155,12 +153,12 @@ final class Hosts implements AutoCloseable {
             getClass().getClassLoader(), new Class<?>[] {Transport.class}, filter);
   }
 
-  /** Separates these hosts from all others. The empty set heals the network. */
+  /// Separates these hosts from all others. The empty set heals the network.
   void partition(Set<String> side) {
     isCut = (from, to) -> side.contains(from) != side.contains(to);
   }
 
-  /** Separates every host from every other, so that no stopping leader can hand over. */
+  /// Separates every host from every other, so that no stopping leader can hand over.
   void partitionAll() {
     isCut = (_, _) -> true;
   }
@@ -169,7 +167,7 @@ final class Hosts implements AutoCloseable {
     running.remove(node).close();
   }
 
-  /** Leaves the files of the running host, whose databases lack the writes since their flush. */
+  /// Leaves the files of the running host, whose databases lack the writes since their flush.
   void crash(String node) throws IOException {
     Path data = root.resolve(node);
     Path image = root.resolve("image");
@@ -201,7 +199,7 @@ final class Hosts implements AutoCloseable {
     return List.copyOf(running.keySet());
   }
 
-  /** Returns the group's open replicas, including removed and halted ones. */
+  /// Returns the group's open replicas, including removed and halted ones.
   List<RaftNode<?, ?>> replicas(String group) {
     return running.values().stream()
         .<RaftNode<?, ?>>map(host -> host.groups().get(GroupId.of(group)))
@@ -213,7 +211,7 @@ final class Hosts implements AutoCloseable {
     return Optional.ofNullable(running.get(node)).map(host -> host.groups().get(GroupId.of(group)));
   }
 
-  /** Waits for a leader that a quorum confirms. */
+  /// Waits for a leader that a quorum confirms.
   RaftNode<?, ?> leader(String group) {
     return await(
         "a leader of " + group + ", after the refusals " + refusals,

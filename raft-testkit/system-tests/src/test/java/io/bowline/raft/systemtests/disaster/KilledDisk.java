@@ -14,12 +14,10 @@ import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.Set;
 
-/**
- * A real disk whose process is killed before a given change of a directory, or fsync of one.
- *
- * <p>A power cut would also undo unsynced changes. The disk therefore checks that there are none
- * whenever a rename declares a step of {@code apply} to be complete.
- */
+/// A real disk whose process is killed before a given change of a directory, or fsync of one.
+///
+/// A power cut would also undo unsynced changes. The disk therefore checks that there are none
+/// whenever a rename declares a step of `apply` to be complete.
 final class KilledDisk extends ForwardingDisk {
   static final class Killed extends Error {
     private static final long serialVersionUID = 1L;

@@ -33,10 +33,8 @@ import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/**
- * Follows the runbook for a lost majority. The operator has no other files, and so accepts each
- * loss that a plan asks about.
- */
+/// Follows the runbook for a lost majority. The operator has no other files, and so accepts each
+/// loss that a plan asks about.
 final class Operator {
   private static final Pattern LOSS = Pattern.compile("--accept-loss (g\\d+)");
   private static final Pattern SKIPPED = Pattern.compile("--group (g\\d+)");
@@ -46,7 +44,7 @@ final class Operator {
   private final Topology topology;
   private final Path root;
 
-  /** The host that reports the backups and the archive. */
+  /// The host that reports the backups and the archive.
   private final String keeper;
 
   private final DisasterRecovery recovery;
@@ -71,7 +69,7 @@ final class Operator {
     }
   }
 
-  /** Reports, plans, and makes the copies that the plan names. */
+  /// Reports, plans, and makes the copies that the plan names.
   Plan prepare(Set<GroupId> groups) throws IOException {
     List<Report> reports = new ArrayList<>();
     for (String node : damage.survivingNodes()) {
@@ -124,7 +122,7 @@ final class Operator {
     }
   }
 
-  /** The path of a lost database must exist, to show that it is no typo. */
+  /// The path of a lost database must exist, to show that it is no typo.
   private String database(Directory directory) throws IOException {
     if (!topology.hasDatabases()) {
       return "none";
@@ -150,7 +148,7 @@ final class Operator {
     return backups;
   }
 
-  /** Returns the whole archive, or only those of its folders that belong in this directory. */
+  /// Returns the whole archive, or only those of its folders that belong in this directory.
   private List<Path> archives(Directory directory) throws IOException {
     return FileTrees.files(root.resolve(Topology.ARCHIVE), ".backup").stream()
         .map(Path::getParent)
@@ -161,7 +159,7 @@ final class Operator {
         .toList();
   }
 
-  /** Answers each refusal as its message says. Fails if one remains although a file is left. */
+  /// Answers each refusal as its message says. Fails if one remains although a file is left.
   private Plan planUntilAccepted(List<Report> reports, Set<GroupId> groups) {
     Set<NodeId> lost = damage.lostNodes.stream().map(NodeId::of).collect(toSet());
     Set<GroupId> accepted = new HashSet<>();
@@ -194,7 +192,7 @@ final class Operator {
     return plans.stream().flatMap(plan -> plan.warnings().stream()).toList();
   }
 
-  /** Returns the verdict of the last plan that has one for the group. */
+  /// Returns the verdict of the last plan that has one for the group.
   Optional<LossVerdict> verdictOn(String group) {
     return plans.stream()
         .flatMap(plan -> plan.verdicts().stream())
@@ -202,7 +200,7 @@ final class Operator {
         .reduce((_, later) -> later);
   }
 
-  /** Returns false if no plan has recovered the group, restored it or left it its majority. */
+  /// Returns false if no plan has recovered the group, restored it or left it its majority.
   boolean expectsToRun(String group) {
     return plans.stream()
         .flatMap(plan -> plan.decisions().stream())
@@ -214,7 +212,7 @@ final class Operator {
     return plans;
   }
 
-  /** Returns all that the operator has read. */
+  /// Returns all that the operator has read.
   String transcript() {
     return transcript.toString();
   }

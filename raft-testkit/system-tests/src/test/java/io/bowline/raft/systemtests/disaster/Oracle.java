@@ -28,28 +28,24 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
-/**
- * Computes how many of one group's writes each {@link Verdict} requires.
- *
- * <p>The oracle knows what a recovery cannot: the undamaged files, the damage, and which writes
- * were committed. It pairs each intact state with each log that may continue it, and calls no
- * reader of Bowline.
- */
+/// Computes how many of one group's writes each [Verdict] requires.
+///
+/// The oracle knows what a recovery cannot: the undamaged files, the damage, and which writes were
+/// committed. It pairs each intact state with each log that may continue it, and calls no reader of
+/// Bowline.
 final class Oracle {
-  /** A database stores its applied index under this key, at offset 2 of a value of this size. */
+  /// A database stores its applied index under this key, at offset 2 of a value of this size.
   private static final byte[] POSITION_KEY = {0};
 
   private static final int POSITION_BYTES = 58;
 
-  /**
-   * The committed entries of a replica or of the archive.
-   *
-   * @param intact the indexes whose bytes are intact
-   * @param damaged the indexes whose bytes are not
-   * @param usable the intact indexes that the runbook counts
-   * @param trustedUpTo later entries may have been overwritten by a block whose header is lost
-   * @param snapshot the index of the replica's newest intact snapshot, or 0
-   */
+  /// The committed entries of a replica or of the archive.
+  ///
+  /// @param intact the indexes whose bytes are intact
+  /// @param damaged the indexes whose bytes are not
+  /// @param usable the intact indexes that the runbook counts
+  /// @param trustedUpTo later entries may have been overwritten by a block whose header is lost
+  /// @param snapshot the index of the replica's newest intact snapshot, or 0
   private record Log(
       Set<Long> intact, Set<Long> damaged, Set<Long> usable, long trustedUpTo, long snapshot) {
     long reach(long from) {
@@ -66,13 +62,11 @@ final class Oracle {
   private final String group;
   private final List<Row> writes;
 
-  /** The highest index that each verdict requires. */
+  /// The highest index that each verdict requires.
   private final Map<Verdict, Long> required = new EnumMap<>(Verdict.class);
 
-  /**
-   * The changes of term across a lost block of a host directory, at which a salvage may cut a log.
-   * They are the usual reason for {@link Verdict#SHORT}, and serve only to explain it.
-   */
+  /// The changes of term across a lost block of a host directory, at which a salvage may cut a log.
+  /// They are the usual reason for [Verdict#SHORT], and serve only to explain it.
   private final List<String> doubtfulTermChanges = new ArrayList<>();
 
   private boolean hasUntraceableCut;
@@ -119,7 +113,7 @@ final class Oracle {
     requireAll(logs);
   }
 
-  /** Returns whether any file of the host shows that its log went on from the zeroed block. */
+  /// Returns whether any file of the host shows that its log went on from the zeroed block.
   private boolean leavesTrace(Directory directory, Block cut) throws IOException {
     for (var stored : StoredReplica.readAll(history.root(), directory).entrySet()) {
       StoredReplica replica = stored.getValue();
@@ -135,16 +129,14 @@ final class Oracle {
     return StoredReplica.isProvenElsewhere(history.root(), directory, cut);
   }
 
-  /**
-   * Returns whether a surviving log of the group has lost its end without a trace, which deceives
-   * any plan (disaster.md rule 11). An old copy cannot deceive one here, because a history always
-   * writes to a majority of other members too.
-   */
+  /// Returns whether a surviving log of the group has lost its end without a trace, which deceives
+  /// any plan (disaster.md rule 11). An old copy cannot deceive one here, because a history always
+  /// writes to a majority of other members too.
   boolean hasUntraceableCut() {
     return hasUntraceableCut;
   }
 
-  /** Also pairs the replica's full snapshots with its log. */
+  /// Also pairs the replica's full snapshots with its log.
   private Log readReplica(Directory directory, StoredReplica replica) {
     // Only a host directory can be salvaged without its identity file.
     boolean opens = directory.isShared() || !damage.hits(directory.log().resolve("identity"));
@@ -190,7 +182,7 @@ final class Oracle {
             .anyMatch(one -> one.index() == entry.index() - 1 && one.term() != entry.term());
   }
 
-  /** A log that has a committed write also has the committed entries before it. */
+  /// A log that has a committed write also has the committed entries before it.
   private long lastCommitted(StoredReplica replica) {
     long last = 0;
     for (Row write : writes) {
@@ -222,7 +214,7 @@ final class Oracle {
     return new Log(intact, Set.of(), usable, Long.MAX_VALUE, 0);
   }
 
-  /** Requires the entries that continue a state, from each verdict that has no excuse. */
+  /// Requires the entries that continue a state, from each verdict that has no excuse.
   private void pair(long state, Log log) {
     long reach = log.reach(state);
     if (reach < log.snapshot) {
@@ -244,7 +236,7 @@ final class Oracle {
     }
   }
 
-  /** Requires an index from a verdict, and from all better ones. */
+  /// Requires an index from a verdict, and from all better ones.
   private void require(Verdict worst, long index) {
     for (Verdict verdict : Verdict.values()) {
       if (verdict.compareTo(worst) <= 0) {
@@ -253,7 +245,7 @@ final class Oracle {
     }
   }
 
-  /** Returns 0 unless RocksDB can read every row. */
+  /// Returns 0 unless RocksDB can read every row.
   private static long appliedIndex(Path database) {
     if (!Files.exists(database.resolve("CURRENT"))) {
       return 0;
@@ -291,7 +283,7 @@ final class Oracle {
     return index;
   }
 
-  /** Returns the number of writes that a verdict requires. */
+  /// Returns the number of writes that a verdict requires.
   int requiredWrites(Verdict verdict) {
     long index = required.getOrDefault(verdict, 0L);
     return (int) writes.stream().filter(write -> write.index() <= index).count();

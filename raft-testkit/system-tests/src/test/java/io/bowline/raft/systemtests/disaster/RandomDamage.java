@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Chooses the damage of a disaster. At least one host survives, perhaps without any data. */
+/// Chooses the damage of a disaster. At least one host survives, perhaps without any data.
 final class RandomDamage {
   private final Damage damage;
   private final Topology topology;

@@ -15,32 +15,26 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Damages random histories in random ways, and recovers each {@link Disaster}.
- *
- * <p>{@code -Dbowline.disasters} sets their number, and {@code -Dbowline.seed} the seed of the
- * first history. A seed fixes the steps and the damage, but not the elections, so a repeated run
- * differs in detail. A failure therefore keeps its files, in {@code java.io.tmpdir}.
- */
+/// Damages random histories in random ways, and recovers each [Disaster].
+///
+/// `-Dbowline.disasters` sets their number, and `-Dbowline.seed` the seed of the first history. A
+/// seed fixes the steps and the damage, but not the elections, so a repeated run differs in detail.
+/// A failure therefore keeps its files, in `java.io.tmpdir`.
 @Tag("long")
 class RandomDisastersTest {
   private static final int DISASTERS = Integer.getInteger("bowline.disasters", 200);
   private static final long FIRST_SEED =
       Long.getLong("bowline.seed", ThreadLocalRandom.current().nextInt(1_000_000_000));
 
-  /** A history takes longer to write than a disaster takes to recover. */
+  /// A history takes longer to write than a disaster takes to recover.
   private static final int DISASTERS_PER_HISTORY = 10;
 
-  /**
-   * About one disaster in 250 leaves a group {@link Verdict#SHORT}. Many more mean that the plans
-   * choose badly, which their warnings would otherwise excuse.
-   */
+  /// About one disaster in 250 leaves a group [Verdict#SHORT]. Many more mean that the plans choose
+  /// badly, which their warnings would otherwise excuse.
   private static final int MAX_SHORT_GROUPS = 3 + DISASTERS / 50;
 
-  /**
-   * Nine in ten groups that "probably lose writes" must have lost some. A run has only a few dozen
-   * of them, several from one history, so chance may add this many needless alarms.
-   */
+  /// Nine in ten groups that "probably lose writes" must have lost some. A run has only a few dozen
+  /// of them, several from one history, so chance may add this many needless alarms.
   private static final int CHANCE_ALARMS = 3;
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -118,10 +112,8 @@ class RandomDisastersTest {
     }
   }
 
-  /**
-   * A report does not say which entries are writes. Far more of these histories than of real ones
-   * end in an uncommitted change of voters, so such a group is left out of the share of alarms.
-   */
+  /// A report does not say which entries are writes. Far more of these histories than of real ones
+  /// end in an uncommitted change of voters, so such a group is left out of the share of alarms.
   private void count(Disaster.Result result, boolean isChanging) {
     String warning = result.wasWarned() ? " with a warning" : " without a warning";
     counts.merge("groups " + result.verdict() + warning, 1, Integer::sum);

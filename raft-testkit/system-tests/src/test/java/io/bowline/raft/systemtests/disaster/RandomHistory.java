@@ -11,13 +11,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Chooses a topology and the steps of a history. Every group keeps its majority until the end. */
+/// Chooses a topology and the steps of a history. Every group keeps its majority until the end.
 final class RandomHistory {
   private final Topology topology;
   private final HistoryWriter writer;
   private final Dice dice;
 
-  /** The stopped hosts that may return. A host with an old copy never does. */
+  /// The stopped hosts that may return. A host with an old copy never does.
   private final List<String> stopped = new ArrayList<>();
 
   private RandomHistory(Topology topology, HistoryWriter writer, Dice dice) {
@@ -102,7 +102,7 @@ final class RandomHistory {
     }
   }
 
-  /** Returns a running learner, and adds one if there is none and a host is free. */
+  /// Returns a running learner, and adds one if there is none and a host is free.
   private Optional<String> learner(String group) throws RaftException {
     List<String> free =
         writer.running().stream().filter(node -> !writer.hasReplica(node, group)).toList();

@@ -25,10 +25,8 @@ import java.io.InputStream;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * The service of the disaster tests, in a database or in memory. Each command appends one row, so
- * that a lost, repeated or reordered command shows.
- */
+/// The service of the disaster tests, in a database or in memory. Each command appends one row, so
+/// that a lost, repeated or reordered command shows.
 final class Rows {
   private static final Table<String, Long> COUNT =
       Table.of("count", KeyCodec.utf8(), Codec.int64());
@@ -43,7 +41,7 @@ final class Rows {
           .command(APPEND, Rows::append)
           .scan(LIST, (view, _) -> view.scan(ROWS).map(row -> row.getValue()).collect(joining()));
 
-  /** A command, without its padding, and its log index. */
+  /// A command, without its padding, and its log index.
   record Row(long index, String key) {}
 
   private final boolean isInDatabase;
@@ -62,7 +60,7 @@ final class Rows {
     return isInDatabase ? node.propose(APPEND, command) : inMemory(node).propose(command);
   }
 
-  /** Reads all rows linearizably, for {@link #parse}. */
+  /// Reads all rows linearizably, for [#parse].
   Outcome<String> read(RaftNode<?, ?> node) {
     return (isInDatabase ? node.read(LIST, "") : inMemory(node).read("")).join();
   }

@@ -15,14 +15,12 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/**
- * The entries and snapshots of one replica, and where their bytes are.
- *
- * <p>It parses undamaged files as docs/design/formats.md describes them. It calls no reader of
- * Bowline, so that a reader which overlooks data cannot hide that from the {@link Oracle}.
- */
+/// The entries and snapshots of one replica, and where their bytes are.
+///
+/// It parses undamaged files as docs/design/formats.md describes them. It calls no reader of
+/// Bowline, so that a reader which overlooks data cannot hide that from the [Oracle].
 final class StoredReplica {
-  /** The alignment of all blocks. */
+  /// The alignment of all blocks.
   static final int PAGE = 4096;
 
   private static final int EPOCH_IN_SEGMENT = 24;
@@ -42,19 +40,17 @@ final class StoredReplica {
   private static final int IDENTITY = 4;
   private static final int BEGIN = 6;
 
-  /**
-   * The bytes that one checksum covers.
-   *
-   * @param file relative to the cluster's root
-   * @param commit the commit index in the header; 0 in a host directory
-   */
+  /// The bytes that one checksum covers.
+  ///
+  /// @param file relative to the cluster's root
+  /// @param commit the commit index in the header; 0 in a host directory
   record Block(Path file, int start, int end, long commit) {
     boolean precedes(Path otherFile, int offset) {
       return file.equals(otherFile) ? start < offset : file.compareTo(otherFile) < 0;
     }
   }
 
-  /** An entry of the log. {@code offset} is that of its frame in the block's file. */
+  /// An entry of the log. `offset` is that of its frame in the block's file.
   record Entry(long index, long term, String payload, Block block, int offset) {
     int payloadOffset() {
       return offset + FRAME_HEADER;
@@ -63,15 +59,15 @@ final class StoredReplica {
 
   record Snapshot(Path file, long index, long term, boolean isFull) {}
 
-  /** The log, without overwritten and compacted entries. */
+  /// The log, without overwritten and compacted entries.
   final NavigableMap<Long, Entry> entries = new TreeMap<>();
 
   final List<Snapshot> snapshots = new ArrayList<>();
 
-  /** The blocks of a group's own directory, in the order in which they were written. */
+  /// The blocks of a group's own directory, in the order in which they were written.
   final List<Block> blocks = new ArrayList<>();
 
-  /** Every entry that was written, including overwritten and compacted ones. */
+  /// Every entry that was written, including overwritten and compacted ones.
   private final List<Entry> written = new ArrayList<>();
 
   private String group = "";
@@ -79,7 +75,7 @@ final class StoredReplica {
 
   private StoredReplica() {}
 
-  /** Returns the replicas of a directory, by group. */
+  /// Returns the replicas of a directory, by group.
   static Map<String, StoredReplica> readAll(Path root, Directory directory) throws IOException {
     Path home = root.resolve(directory.log());
     Map<String, StoredReplica> byIncarnation = new HashMap<>();
@@ -106,7 +102,7 @@ final class StoredReplica {
     return byGroup;
   }
 
-  /** Returns an upper bound of the log's end, if the given block and all later ones are lost. */
+  /// Returns an upper bound of the log's end, if the given block and all later ones are lost.
   long highestIndexBefore(Block cut) {
     return written.stream()
         .filter(entry -> entry.block().precedes(cut.file(), cut.start()))
@@ -114,7 +110,7 @@ final class StoredReplica {
         .reduce(compactedUpTo, Math::max);
   }
 
-  /** Returns whether the vote, the manifest or a later segment says that the block was durable. */
+  /// Returns whether the vote, the manifest or a later segment says that the block was durable.
   static boolean isProvenElsewhere(Path root, Directory directory, Block block) throws IOException {
     Path home = root.resolve(directory.log());
     Path segment = root.resolve(block.file());
@@ -129,7 +125,7 @@ final class StoredReplica {
         || (!directory.isShared() && hints.getLong(PAGE + DURABLE_BLOCK_HINT) >= number);
   }
 
-  /** The only replica of a group's own directory gets the empty incarnation. */
+  /// The only replica of a group's own directory gets the empty incarnation.
   private static void readSegment(Path file, ByteBuffer in, Map<String, StoredReplica> replicas) {
     for (int at = PAGE; at + OWN_BLOCK_HEADER <= in.limit(); at += PAGE) {
       // A reused file still has the blocks of an earlier epoch.
@@ -169,7 +165,7 @@ final class StoredReplica {
     }
   }
 
-  /** Replaces all entries from the first frame's index on. */
+  /// Replaces all entries from the first frame's index on.
   private void append(ByteBuffer in, Block block, int from, int to) {
     if (from < to) {
       entries.tailMap(in.getLong(from + 16), true).clear();
@@ -186,7 +182,7 @@ final class StoredReplica {
     }
   }
 
-  /** Returns the entries in one segment of an archive. Each of its records is a block. */
+  /// Returns the entries in one segment of an archive. Each of its records is a block.
   static List<Entry> readArchived(Path root, Path file) throws IOException {
     int header = 88;
     ByteBuffer in = read(root.resolve(file));

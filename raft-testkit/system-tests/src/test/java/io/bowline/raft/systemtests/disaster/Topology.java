@@ -5,15 +5,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/**
- * The hosts of a cluster, and where they keep their files. All paths are relative to the cluster's
- * root directory, so that they hold for every copy of it.
- *
- * @param voters the number of voters with which each group is bootstrapped
- * @param ports one for each of the hosts n1, n2 and so on
- * @param segmentBytes by default 16 blocks, so that a few dozen writes cause compaction and
- *     cleaning
- */
+/// The hosts of a cluster, and where they keep their files. All paths are relative to the cluster's
+/// root directory, so that they hold for every copy of it.
+///
+/// @param voters the number of voters with which each group is bootstrapped
+/// @param ports one for each of the hosts n1, n2 and so on
+/// @param segmentBytes by default 16 blocks, so that a few dozen writes cause compaction and
+///   cleaning
 record Topology(Layout layout, State state, int voters, List<Integer> ports, int segmentBytes) {
   static final String CLUSTER = "shop";
   static final Path BACKUPS = Path.of("backups");
@@ -28,7 +26,7 @@ record Topology(Layout layout, State state, int voters, List<Integer> ports, int
     TWO_HOST_DIRECTORIES("log", "log", "log2"),
     HOST_AND_OWN_DIRECTORY("log", "log", OWN);
 
-    /** The host directory of each of the groups g0, g1 and so on. */
+    /// The host directory of each of the groups g0, g1 and so on.
     @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
     private final List<String> hostDirectories;
 
@@ -49,13 +47,11 @@ record Topology(Layout layout, State state, int voters, List<Integer> ports, int
     }
   }
 
-  /**
-   * A log directory.
-   *
-   * @param groups the groups that belong here, if the node has replicas of them
-   */
+  /// A log directory.
+  ///
+  /// @param groups the groups that belong here, if the node has replicas of them
   record Directory(String node, Path log, boolean isShared, List<String> groups) {
-    /** Returns the directory that a {@code RocksService} is configured with. */
+    /// Returns the directory that a `RocksService` is configured with.
     Path service(String group) {
       return isShared ? Path.of(node, "db", group) : Path.of(node, group);
     }
@@ -69,7 +65,7 @@ record Topology(Layout layout, State state, int voters, List<Integer> ports, int
     this(layout, state, voters, Ports.freeForLongRun(hosts), 64 << 10);
   }
 
-  /** Keeps each entry in the block that it was written to. The cleaner packs many into one. */
+  /// Keeps each entry in the block that it was written to. The cleaner packs many into one.
   Topology withoutCleaning() {
     return new Topology(layout, state, voters, ports, 1 << 20);
   }
@@ -94,7 +90,7 @@ record Topology(Layout layout, State state, int voters, List<Integer> ports, int
     return "127.0.0.1:" + ports.get(nodes().indexOf(node));
   }
 
-  /** Each group begins one host further on, so that the groups lose different replicas. */
+  /// Each group begins one host further on, so that the groups lose different replicas.
   List<String> initialVoters(String group) {
     int first = groups().indexOf(group);
     return IntStream.range(first, first + voters)

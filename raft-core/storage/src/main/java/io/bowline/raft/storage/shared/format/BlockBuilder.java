@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
-/** Assembles records into one block of the shared log. Not thread-safe. */
+/// Assembles records into one block of the shared log. Not thread-safe.
 public final class BlockBuilder {
   private static final int MAX_REUSED_BUFFER_BYTES = 16 << 20;
 
@@ -16,7 +16,7 @@ public final class BlockBuilder {
   private ByteBuffer bytes = reusedBuffer;
   private long logPosition;
 
-  /** Starts a block for up to {@code length} bytes of records at the given log position. */
+  /// Starts a block for up to `length` bytes of records at the given log position.
   public void begin(int length, long blockPosition) {
     int span = BlockHeader.paddedSize(length);
     if (span > reusedBuffer.capacity() && span <= MAX_REUSED_BUFFER_BYTES) {
@@ -28,7 +28,7 @@ public final class BlockBuilder {
     logPosition = blockPosition;
   }
 
-  /** Adds a record and returns the log position of its content. */
+  /// Adds a record and returns the log position of its content.
   public long add(RecordKind kind, Incarnation owner, byte[] content) {
     long at = header(kind, owner, content.length);
     bytes.put(content);
@@ -46,7 +46,7 @@ public final class BlockBuilder {
     return logPosition + bytes.position();
   }
 
-  /** Adds the header and padding, and writes the block. */
+  /// Adds the header and padding, and writes the block.
   public BlockHeader writeTo(DiskFile file, long epoch, long number, long durableBlock)
       throws IOException {
     int length = bytes.position() - BlockHeader.HEADER_BYTES;

@@ -7,14 +7,12 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The header of a block, the set of records that the shared log writes with one fsync
- * (durability.md, host-directory rule F3). Blocks are page-aligned, so a torn write cannot corrupt
- * the previous block.
- *
- * @param durableBlock the highest block that had been fsynced when this one was built
- * @param length the total size of the records in bytes
- */
+/// The header of a block, the set of records that the shared log writes with one fsync
+/// (durability.md, host-directory rule F3). Blocks are page-aligned, so a torn write cannot corrupt
+/// the previous block.
+///
+/// @param durableBlock the highest block that had been fsynced when this one was built
+/// @param length the total size of the records in bytes
 public record BlockHeader(long offset, long number, long durableBlock, int length, int checksum) {
   public static final int PAGE = 4096;
   public static final int HEADER_BYTES = 48;
@@ -22,13 +20,10 @@ public record BlockHeader(long offset, long number, long durableBlock, int lengt
   private static final int MAGIC = 0x31424842;
   private static final int CRC = HEADER_BYTES - 4;
 
-  /** Above this length, {@link #paddedSize} overflows, and a block would end before it starts. */
+  /// Above this length, [#paddedSize] overflows, and a block would end before it starts.
   private static final int MAX_LENGTH = Integer.MAX_VALUE - HEADER_BYTES - PAGE;
 
-  /**
-   * Returns the size on disk, with header and padding, of a block with {@code length} bytes of
-   * records.
-   */
+  /// Returns the size on disk, with header and padding, of a block with `length` bytes of records.
   public static int paddedSize(int length) {
     return HEADER_BYTES + length + PAGE - 1 & -PAGE;
   }
@@ -41,17 +36,15 @@ public record BlockHeader(long offset, long number, long durableBlock, int lengt
     return new BlockHeader(elsewhere, number, durableBlock, length, checksum);
   }
 
-  /** Writes the header at the start of the buffer. */
+  /// Writes the header at the start of the buffer.
   public void encode(ByteBuffer out, long epoch) {
     out.putInt(0, MAGIC).putInt(4, length).putLong(8, epoch).putLong(16, offset);
     out.putLong(24, number).putLong(32, durableBlock).putInt(40, checksum);
     out.putInt(CRC, FieldCodec.checksum(out, 0, CRC, new CRC32C()));
   }
 
-  /**
-   * Reads a block header. Returns null if it is corrupt, or was written for another offset or
-   * another segment file, which the random {@code epoch} identifies.
-   */
+  /// Reads a block header. Returns null if it is corrupt, or was written for another offset or
+  /// another segment file, which the random `epoch` identifies.
   public static @Nullable BlockHeader read(DiskFile file, long epoch, long offset)
       throws IOException {
     ByteBuffer in = FieldCodec.buffer(HEADER_BYTES);
@@ -68,7 +61,7 @@ public record BlockHeader(long offset, long number, long durableBlock, int lengt
         : null;
   }
 
-  /** Reads the block's records; returns null if they are truncated or corrupt. */
+  /// Reads the block's records; returns null if they are truncated or corrupt.
   public @Nullable ByteBuffer records(DiskFile file) throws IOException {
     if (offset + HEADER_BYTES + length > file.size()) {
       return null;

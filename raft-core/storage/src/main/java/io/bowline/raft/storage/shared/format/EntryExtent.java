@@ -3,13 +3,10 @@ package io.bowline.raft.storage.shared.format;
 import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.protocol.Frame;
 
-/**
- * The location of a shared log record that contains a group's entries {@code first} to {@code
- * last}.
- *
- * @param fingerprint the {@link Frame#fingerprint} of the whole record. A frame does not name its
- *     group, so its checksums alone would accept another group's entry of the same index and size
- */
+/// The location of a shared log record that contains a group's entries `first` to `last`.
+///
+/// @param fingerprint the [Frame#fingerprint] of the whole record. A frame does not name its group,
+///   so its checksums alone would accept another group's entry of the same index and size
 public record EntryExtent(long first, long last, long logPosition, int length, int fingerprint) {
   public static EntryExtent of(EntryBatch entries, long logPosition) {
     int[] sum = new int[1];

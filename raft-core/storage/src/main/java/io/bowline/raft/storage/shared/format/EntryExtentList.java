@@ -2,17 +2,15 @@ package io.bowline.raft.storage.shared.format;
 
 import java.util.Arrays;
 
-/**
- * Lists where one group's entries are stored in the shared log, in index order. Each element
- * (extent) locates a run of consecutive entries and takes 28 bytes. Not thread-safe.
- */
+/// Lists where one group's entries are stored in the shared log, in index order. Each element
+/// (extent) locates a run of consecutive entries and takes 28 bytes. Not thread-safe.
 public final class EntryExtentList {
   private static final int LONGS_PER_EXTENT = 3;
 
-  /** Bounds the work of {@link #bytesFrom}, which the Raft stage calls. */
+  /// Bounds the work of [#bytesFrom], which the Raft stage calls.
   private static final int MAX_SAMPLES = 1024;
 
-  /** Three longs per extent: first index, log position, and entry count packed with byte length. */
+  /// Three longs per extent: first index, log position, and entry count packed with byte length.
   private long[] numbers;
 
   private int[] fingerprints;
@@ -34,15 +32,13 @@ public final class EntryExtentList {
     return size;
   }
 
-  /** Returns the total size in bytes of the log records that this list points to. */
+  /// Returns the total size in bytes of the log records that this list points to.
   public long bytes() {
     return bytes;
   }
 
-  /**
-   * Estimates the size of the entries from {@code index} on. Only those entries are sampled,
-   * because earlier ones may have very different sizes.
-   */
+  /// Estimates the size of the entries from `index` on. Only those entries are sampled, because
+  /// earlier ones may have very different sizes.
   public long bytesFrom(long index) {
     if (size == 0 || index <= get(0).first()) {
       return bytes;
@@ -89,7 +85,7 @@ public final class EntryExtentList {
     fingerprints[head + i] = extent.fingerprint();
   }
 
-  /** Adds the location of the next run of entries to the end of the list. */
+  /// Adds the location of the next run of entries to the end of the list.
   public void add(EntryExtent extent) {
     if ((head + size) * LONGS_PER_EXTENT == numbers.length) {
       resize();
@@ -107,7 +103,7 @@ public final class EntryExtentList {
     head = 0;
   }
 
-  /** Removes the entries from {@code index} on. */
+  /// Removes the entries from `index` on.
   public void truncate(long index) {
     while (size > 0 && get(size - 1).first() >= index) {
       bytes -= RecordKind.HEADER_BYTES + get(--size).length();
@@ -117,7 +113,7 @@ public final class EntryExtentList {
     }
   }
 
-  /** Removes the runs of entries (extents) whose last log index is at most {@code index}. */
+  /// Removes the runs of entries (extents) whose last log index is at most `index`.
   public void dropTo(long index) {
     while (size > 0 && get(0).last() <= index) {
       bytes -= RecordKind.HEADER_BYTES + get(0).length();
@@ -129,7 +125,7 @@ public final class EntryExtentList {
     }
   }
 
-  /** Returns the list position of the extent that contains the entry, or -1. */
+  /// Returns the list position of the extent that contains the entry, or -1.
   public int find(long index) {
     int low = 0;
     int high = size - 1;

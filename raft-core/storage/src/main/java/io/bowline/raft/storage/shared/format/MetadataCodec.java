@@ -20,9 +20,7 @@ import java.util.List;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Encodes and decodes the shared log's metadata records (durability.md, host-directory rule F4).
- */
+/// Encodes and decodes the shared log's metadata records (durability.md, host-directory rule F4).
 public final class MetadataCodec {
   private static final List<Founding.State> STATES =
       List.of(
@@ -31,10 +29,8 @@ public final class MetadataCodec {
           Founding.State.COMPLETE,
           Founding.State.JOINING);
 
-  /**
-   * Records where a group's log starts, as the ID and timestamp of the entry just before its first
-   * one. The timestamp is used only while the log is empty.
-   */
+  /// Records where a group's log starts, as the ID and timestamp of the entry just before its first
+  /// one. The timestamp is used only while the log is empty.
   public record LogStart(EntryId before, long time) {}
 
   private MetadataCodec() {}

@@ -12,10 +12,8 @@ import java.nio.file.Path;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
 
-/**
- * Tracks the shared log's segment files and manifest. A <i>log position</i> packs a segment number
- * and an offset into one long. Thread-safe.
- */
+/// Tracks the shared log's segment files and manifest. A *log position* packs a segment number and
+/// an offset into one long. Thread-safe.
 public final class SegmentFiles {
   private static final GuardedLogger LOGGER = GuardedLogger.of(SegmentFiles.class);
   public static final String LOG = "log";
@@ -27,13 +25,13 @@ public final class SegmentFiles {
   public final DiskReserve reserve;
   public final SpareSegment spare;
 
-  /** Receives the number of a segment whose entries could not be read. */
+  /// Receives the number of a segment whose entries could not be read.
   public volatile LongConsumer failedReadListener = _ -> {};
 
-  /** A segment whose entries cannot be read back, even if its blocks pass their checksums; or 0. */
+  /// A segment whose entries cannot be read back, even if its blocks pass their checksums; or 0.
   public volatile long unusableSegment;
 
-  /** The sizes of sealed segments, by segment number. */
+  /// The sizes of sealed segments, by segment number.
   private final TreeMap<Long, Long> sizes = new TreeMap<>();
 
   private volatile long sealedBytes;
@@ -100,10 +98,8 @@ public final class SegmentFiles {
     sealedBytes = sizes.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /**
-   * Creates or reuses a segment file and writes its header, replacing any leftover file. The caller
-   * must fsync it.
-   */
+  /// Creates or reuses a segment file and writes its header, replacing any leftover file. The
+  /// caller must fsync it.
   public DiskFile create(SegmentHeader header) throws IOException {
     WholeFile.deleteIfThere(disk, path(header.number()));
     if (spare.tryReuse(header, path(header.number()))) {
@@ -119,21 +115,17 @@ public final class SegmentFiles {
     }
   }
 
-  /**
-   * Records an fsynced segment in the manifest as the end of the log (durability.md, host-directory
-   * rule O3).
-   */
+  /// Records an fsynced segment in the manifest as the end of the log (durability.md,
+  /// host-directory rule O3).
   public synchronized void publishNewest(long segment, long durableBlock) throws IOException {
     disk.syncDirectory(directory.resolve(LOG));
     publish(manifest.withNewest(segment, durableBlock));
   }
 
-  /**
-   * Records in the manifest that the log is durable up to this block, unless it says so already or
-   * the new manifest cannot be written now (durability.md rule D-c).
-   *
-   * @throws IOException if the rename or the directory's fsync failed
-   */
+  /// Records in the manifest that the log is durable up to this block, unless it says so already or
+  /// the new manifest cannot be written now (durability.md rule D-c).
+  ///
+  /// @throws IOException if the rename or the directory's fsync failed
   public synchronized void tryPublishDurable(long block) throws IOException {
     if (closed || block <= manifest.durableBlock() || !reserve.hasFreeSpace(BlockHeader.PAGE)) {
       return;
@@ -155,7 +147,7 @@ public final class SegmentFiles {
     manifest = next;
   }
 
-  /** Replaces a corrupt manifest file. */
+  /// Replaces a corrupt manifest file.
   public synchronized void rewriteManifest() throws IOException {
     publish(manifest);
   }
@@ -168,12 +160,10 @@ public final class SegmentFiles {
     manifest = next;
   }
 
-  /**
-   * Deletes the oldest segment or keeps it as the spare. Its records must no longer be needed. It
-   * is removed from the manifest (the stored list of segments) first, so that a crash cannot leave
-   * a listed file missing (durability.md, host-directory rule O4). That manifest also records the
-   * durable block, because the only copies of the segment's records are now at the end of the log.
-   */
+  /// Deletes the oldest segment or keeps it as the spare. Its records must no longer be needed. It
+  /// is removed from the manifest (the stored list of segments) first, so that a crash cannot leave
+  /// a listed file missing (durability.md, host-directory rule O4). That manifest also records the
+  /// durable block, because the only copies of the segment's records are now at the end of the log.
   public synchronized void dropOldest(long oldest, long durableBlock, boolean reusable)
       throws IOException {
     publish(manifest.withFirst(oldest + 1, Math.max(durableBlock, manifest.durableBlock())));
@@ -184,7 +174,7 @@ public final class SegmentFiles {
     }
   }
 
-  /** Rejects further changes, because the directory lock is about to be released. */
+  /// Rejects further changes, because the directory lock is about to be released.
   public synchronized void close() throws IOException {
     closed = true;
     spare.delete();

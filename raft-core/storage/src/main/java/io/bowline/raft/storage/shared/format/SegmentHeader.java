@@ -7,14 +7,12 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The first page of a segment (durability.md, host-directory rule F2).
- *
- * @param epoch a random value that distinguishes this segment's blocks from those of other files
- * @param firstBlock the first block number; blocks from this number on in the previous segment are
- *     ignored
- * @param copiedBlock blocks up to this number were copied here by recovery
- */
+/// The first page of a segment (durability.md, host-directory rule F2).
+///
+/// @param epoch a random value that distinguishes this segment's blocks from those of other files
+/// @param firstBlock the first block number; blocks from this number on in the previous segment are
+///   ignored
+/// @param copiedBlock blocks up to this number were copied here by recovery
 public record SegmentHeader(
     long directory, long number, long epoch, long firstBlock, long copiedBlock) {
   // The magic number is ASCII "BOWHSEG1", read as little-endian.
@@ -32,7 +30,7 @@ public record SegmentHeader(
     return out.putInt(FieldCodec.checksum(out, 0, CRC, new CRC32C())).clear();
   }
 
-  /** Reads the header; returns null if it is corrupt. */
+  /// Reads the header; returns null if it is corrupt.
   public static @Nullable SegmentHeader read(DiskFile file) throws IOException {
     ByteBuffer in = FieldCodec.buffer(CRC + 4);
     if (file.read(in, 0) < in.capacity()

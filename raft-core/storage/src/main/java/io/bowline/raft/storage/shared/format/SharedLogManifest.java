@@ -18,14 +18,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.zip.CRC32C;
 
-/**
- * Describes a multi-group data directory: the node that owns it, the history of its starts, and the
- * range of its log segment files. Stored in {@code DIR/identity} (durability.md, host-directory
- * rule F1). A segment is part of the log exactly while the manifest lists it.
- *
- * @param id 64 random bits from which the IDs of the directory's replicas are derived
- * @param durableBlock the last log block known to be durable when the file was written
- */
+/// Describes a multi-group data directory: the node that owns it, the history of its starts, and
+/// the range of its log segment files. Stored in `DIR/identity` (durability.md, host-directory rule
+/// F1). A segment is part of the log exactly while the manifest lists it.
+///
+/// @param id 64 random bits from which the IDs of the directory's replicas are derived
+/// @param durableBlock the last log block known to be durable when the file was written
 public record SharedLogManifest(
     ClusterId cluster,
     NodeId node,
@@ -39,10 +37,8 @@ public record SharedLogManifest(
   private static final long MAGIC = IdentityMagic.HOST;
   private static final int VERSION = 1;
 
-  /**
-   * The oldest file format version that a node opens. Never raise it, because files written by
-   * earlier releases must stay readable.
-   */
+  /// The oldest file format version that a node opens. Never raise it, because files written by
+  /// earlier releases must stay readable.
   private static final int MIN_VERSION = 1;
 
   private static final int MAX_BYTES = 1 << 20;
@@ -62,12 +58,12 @@ public record SharedLogManifest(
         cluster, node, id, starts.next(nonce), firstSegment, newestSegment, durableBlock);
   }
 
-  /** Atomically replaces the stored manifest (durability.md rule F7). */
+  /// Atomically replaces the stored manifest (durability.md rule F7).
   public void publish(Disk disk, Path directory) throws IOException {
     WholeFile.publish(disk, writeTemporary(disk, directory), directory.resolve(NAME));
   }
 
-  /** Writes and fsyncs this manifest under a temporary name, and returns that file. */
+  /// Writes and fsyncs this manifest under a temporary name, and returns that file.
   Path writeTemporary(Disk disk, Path directory) throws IOException {
     byte[] bytes = new byte[NONCES_OFFSET + Long.BYTES * starts.nonces().size() + 4];
     ByteBuffer out = ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN);
@@ -85,14 +81,14 @@ public record SharedLogManifest(
     return directory.resolve(TEMP_NAME);
   }
 
-  /** Returns whether the directory has a manifest, judging only by the magic number. */
+  /// Returns whether the directory has a manifest, judging only by the magic number.
   public static boolean existsIn(Disk disk, Path directory) throws IOException {
     byte[] bytes = WholeFile.read(disk, directory.resolve(NAME), MAX_BYTES);
     return bytes.length >= Long.BYTES
         && ByteBuffer.wrap(bytes).order(ByteOrder.LITTLE_ENDIAN).getLong() == MAGIC;
   }
 
-  /** Returns the bytes where the latest nonce should be, without verifying the file; or 0. */
+  /// Returns the bytes where the latest nonce should be, without verifying the file; or 0.
   public static long readUnverifiedNonce(Disk disk, Path directory) throws IOException {
     byte[] bytes = WholeFile.read(disk, directory.resolve(NAME), MAX_BYTES);
     int at = bytes.length - Long.BYTES - Integer.BYTES;

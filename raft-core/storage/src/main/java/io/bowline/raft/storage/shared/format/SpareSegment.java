@@ -6,16 +6,14 @@ import io.bowline.raft.disk.internal.WholeFile;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/**
- * Keeps one cleaned segment file for reuse. Its disk blocks are already allocated, so the log need
- * not fill it with zeros first.
- *
- * <p>The file has segment number 0, which no manifest lists. Every release therefore ignores it,
- * and deletes it at the next start. The old blocks in a reused file are invalid, because they carry
- * another epoch.
- *
- * <p>Thread-safe.
- */
+/// Keeps one cleaned segment file for reuse. Its disk blocks are already allocated, so the log need
+/// not fill it with zeros first.
+///
+/// The file has segment number 0, which no manifest lists. Every release therefore ignores it, and
+/// deletes it at the next start. The old blocks in a reused file are invalid, because they carry
+/// another epoch.
+///
+/// Thread-safe.
 public final class SpareSegment {
   private final Disk disk;
   private final Path path;
@@ -26,9 +24,7 @@ public final class SpareSegment {
     this.path = path;
   }
 
-  /**
-   * Keeps a file that the manifest no longer lists. Returns false if it is missing or not needed.
-   */
+  /// Keeps a file that the manifest no longer lists. Returns false if it is missing or not needed.
   synchronized boolean tryKeep(Path file) throws IOException {
     if (present || !disk.exists(file)) {
       return false;
@@ -38,7 +34,7 @@ public final class SpareSegment {
     return true;
   }
 
-  /** Turns the spare into a new segment at {@code target}. Returns false if there is no spare. */
+  /// Turns the spare into a new segment at `target`. Returns false if there is no spare.
   synchronized boolean tryReuse(SegmentHeader header, Path target) throws IOException {
     present = present && disk.exists(path); // an operator may have deleted it to free space
     if (!present) {
@@ -55,7 +51,7 @@ public final class SpareSegment {
     return true;
   }
 
-  /** Frees the spare's disk space. Returns false if there is no spare. */
+  /// Frees the spare's disk space. Returns false if there is no spare.
   public synchronized boolean delete() throws IOException {
     boolean wasPresent = present;
     if (wasPresent) {

@@ -1,4 +1,4 @@
-/** The files, blocks and records of the shared log (docs/design/formats.md). */
+/// The files, blocks and records of the shared log (docs/design/formats.md).
 @NullMarked
 package io.bowline.raft.storage.shared.format;
 

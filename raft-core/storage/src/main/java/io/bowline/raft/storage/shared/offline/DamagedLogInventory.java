@@ -20,24 +20,20 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * The replicas in a corrupt host directory. A rebuild needs all of them, because peers cannot
- * report a group that exists only on this host, or whose other hosts are down.
- *
- * <p>A damaged part of the log may have held every record of a replica. The inventory is therefore
- * complete only with a complete {@link ReplicaList}, or a log that is intact apart from its
- * manifest. It also counts every snapshot directory.
- *
- * @param replicas a name for messages, by incarnation
- * @param isComplete false if the damage may hide further replicas
- */
+/// The replicas in a corrupt host directory. A rebuild needs all of them, because peers cannot
+/// report a group that exists only on this host, or whose other hosts are down.
+///
+/// A damaged part of the log may have held every record of a replica. The inventory is therefore
+/// complete only with a complete [ReplicaList], or a log that is intact apart from its manifest. It
+/// also counts every snapshot directory.
+///
+/// @param replicas a name for messages, by incarnation
+/// @param isComplete false if the damage may hide further replicas
 public record DamagedLogInventory(
     long directoryId, Map<Incarnation, String> replicas, boolean isComplete) {
-  /**
-   * Reads the directory without changing it.
-   *
-   * @throws StorageException if no intact file identifies the directory
-   */
+  /// Reads the directory without changing it.
+  ///
+  /// @throws StorageException if no intact file identifies the directory
   public static DamagedLogInventory read(Disk disk, Path directory, ClusterId cluster, NodeId node)
       throws IOException {
     ReplicaList list = new ReplicaList(disk, directory);
@@ -84,7 +80,7 @@ public record DamagedLogInventory(
     return new DamagedLogInventory(manifest.id(), replicas, isComplete);
   }
 
-  /** Stands in for a corrupt manifest, and lists all segment files except the spare. */
+  /// Stands in for a corrupt manifest, and lists all segment files except the spare.
   private static SharedLogManifest manifestOfSegments(
       Disk disk, Path directory, ClusterId cluster, NodeId node) throws IOException {
     Path log = directory.resolve(SegmentFiles.LOG);
@@ -113,7 +109,7 @@ public record DamagedLogInventory(
     throw new StorageException("no intact file identifies the host directory");
   }
 
-  /** Returns whether this directory issued the incarnation; see {@code ReplicaIdentities}. */
+  /// Returns whether this directory issued the incarnation; see `ReplicaIdentities`.
   public boolean owns(Incarnation replica) {
     return replica.high() >>> Integer.SIZE == directoryId >>> Integer.SIZE;
   }

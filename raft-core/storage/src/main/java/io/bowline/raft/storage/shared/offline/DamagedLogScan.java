@@ -13,22 +13,20 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Finds the intact blocks of a corrupt shared log, and the gaps between them. Blocks are numbered
- * consecutively across segments, so every lost block shows as a missing number. Writes nothing. Not
- * thread-safe.
- */
+/// Finds the intact blocks of a corrupt shared log, and the gaps between them. Blocks are numbered
+/// consecutively across segments, so every lost block shows as a missing number. Writes nothing.
+/// Not thread-safe.
 final class DamagedLogScan {
-  /** Stands for a block number that no intact header states. Real numbers begin at 1. */
+  /// Stands for a block number that no intact header states. Real numbers begin at 1.
   private static final long UNKNOWN = 0;
 
   private static final int BLOCK_EPOCH_OFFSET = 8;
 
-  /** Receives blocks and gaps in log order. */
+  /// Receives blocks and gaps in log order.
   interface Visitor {
     void block(ByteBuffer records, long logPosition);
 
-    /** Receives records that fail their checksum, before the gap that they cause. */
+    /// Receives records that fail their checksum, before the gap that they cause.
     void corruptBlock(ByteBuffer records);
 
     void gap(long logPosition, boolean isOneBlock, String description);
@@ -42,16 +40,16 @@ final class DamagedLogScan {
   private final SharedLogManifest manifest;
   private final Visitor visitor;
 
-  /** The number of the block that follows the last visited one. */
+  /// The number of the block that follows the last visited one.
   private long nextBlock = UNKNOWN;
 
-  /** The log position at which that block should be. */
+  /// The log position at which that block should be.
   private long nextPosition;
 
-  /** The highest block that the manifest or a header records as durable. */
+  /// The highest block that the manifest or a header records as durable.
   private long proven;
 
-  /** In place of a lost manifest, {@code segments} has one whose newest segment is 0. */
+  /// In place of a lost manifest, `segments` has one whose newest segment is 0.
   DamagedLogScan(SegmentFiles segments, Visitor visitor) {
     this.segments = segments;
     this.manifest = segments.manifest();
@@ -82,7 +80,7 @@ final class DamagedLogScan {
     }
   }
 
-  /** Returns the headers of the usable segments, in order. */
+  /// Returns the headers of the usable segments, in order.
   private List<SegmentHeader> headers() throws IOException {
     List<SegmentHeader> headers = new ArrayList<>();
     for (String name : segments.disk.list(segments.directory.resolve(SegmentFiles.LOG))) {
@@ -99,15 +97,13 @@ final class DamagedLogScan {
     return headers;
   }
 
-  /** A crash during a start can leave an unlisted segment with only some of the copied blocks. */
+  /// A crash during a start can leave an unlisted segment with only some of the copied blocks.
   private static boolean wasUsed(DiskFile file, SegmentHeader header) throws IOException {
     return blocks(file, header).stream().anyMatch(block -> block.number() > header.copiedBlock());
   }
 
-  /**
-   * Reads a segment's header, or derives it from the first intact block header. Returns null if the
-   * file is not this segment of this directory.
-   */
+  /// Reads a segment's header, or derives it from the first intact block header. Returns null if
+  /// the file is not this segment of this directory.
   private @Nullable SegmentHeader header(DiskFile file, long number) throws IOException {
     SegmentHeader stored = orNull(() -> SegmentHeader.read(file));
     if (stored != null) {
@@ -143,7 +139,7 @@ final class DamagedLogScan {
     return blocks;
   }
 
-  /** Visits a segment's blocks below {@code end}, the first block of the next segment. */
+  /// Visits a segment's blocks below `end`, the first block of the next segment.
   private void scan(SegmentHeader header, long end) throws IOException {
     try (DiskFile file = segments.disk.open(segments.path(header.number()))) {
       List<BlockHeader> blocks = blocks(file, header);
@@ -175,7 +171,7 @@ final class DamagedLogScan {
     }
   }
 
-  /** Reports the gap before a block, if there is one. */
+  /// Reports the gap before a block, if there is one.
   private void skipTo(long block) {
     if (nextBlock == UNKNOWN) {
       visitor.gap(nextPosition, false, "the start of the log, from " + where());
@@ -194,7 +190,7 @@ final class DamagedLogScan {
         + SegmentFiles.name(SegmentFiles.segment(nextPosition));
   }
 
-  /** Treats a bad sector like corrupt bytes. That is safe because the files are never changed. */
+  /// Treats a bad sector like corrupt bytes. That is safe because the files are never changed.
   private static <T> @Nullable T orNull(Read<T> read) throws IOException {
     try {
       return read.get();

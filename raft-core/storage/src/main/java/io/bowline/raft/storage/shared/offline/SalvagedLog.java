@@ -32,13 +32,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The replicas of a corrupt host directory, as far as its intact blocks show them. No node serves
- * from it, because a skipped block may have held a vote or acknowledged entries. Writes nothing.
- * Not thread-safe; calls block on disk I/O.
- */
+/// The replicas of a corrupt host directory, as far as its intact blocks show them. No node serves
+/// from it, because a skipped block may have held a vote or acknowledged entries. Writes nothing.
+/// Not thread-safe; calls block on disk I/O.
 public final class SalvagedLog {
-  /** Two random IDs differ in so few bits with a probability of less than 10^-13. */
+  /// Two random IDs differ in so few bits with a probability of less than 10^-13.
   private static final int MAX_FLIPPED_BITS = 4;
 
   private final SegmentFiles segments;
@@ -53,13 +51,11 @@ public final class SalvagedLog {
     this.segments = segments;
   }
 
-  /**
-   * Reads the whole log. The directory must not be in use.
-   *
-   * @param cluster the directory's cluster; like {@code node}, it may be null if the identity file
-   *     is intact
-   * @throws IllegalArgumentException if the cluster and node are needed but missing
-   */
+  /// Reads the whole log. The directory must not be in use.
+  ///
+  /// @param cluster the directory's cluster; like `node`, it may be null if the identity file is
+  ///   intact
+  /// @throws IllegalArgumentException if the cluster and node are needed but missing
   public static SalvagedLog read(
       Disk disk, Path directory, @Nullable ClusterId cluster, @Nullable NodeId node)
       throws IOException {
@@ -135,20 +131,18 @@ public final class SalvagedLog {
     return segments.manifest().node();
   }
 
-  /** Returns whether the {@link ReplicaList} names exactly the replicas that may hold data. */
+  /// Returns whether the [ReplicaList] names exactly the replicas that may hold data.
   public boolean listsEveryGroup() {
     return listsEveryGroup;
   }
 
-  /** Describes the parts of the log that are lost, in order. */
+  /// Describes the parts of the log that are lost, in order.
   public List<String> gaps() {
     return List.copyOf(gaps);
   }
 
-  /**
-   * Returns the replicas that are not known to be destroyed, the most recently written one first.
-   * If two belong to one group, the second was destroyed in a lost block.
-   */
+  /// Returns the replicas that are not known to be destroyed, the most recently written one first.
+  /// If two belong to one group, the second was destroyed in a lost block.
   public List<SalvagedReplica> replicas() {
     return replicas.values().stream()
         .filter(replica -> !replica.isUnfinishedCopy())
@@ -156,7 +150,7 @@ public final class SalvagedLog {
         .toList();
   }
 
-  /** Returns the replicas of which only an identity record in a corrupt block remains. */
+  /// Returns the replicas of which only an identity record in a corrupt block remains.
   List<Incarnation> unverifiedReplicas() {
     return unverifiedIdentities.keySet().stream()
         .filter(this::isOwn)
@@ -175,14 +169,14 @@ public final class SalvagedLog {
         <= MAX_FLIPPED_BITS;
   }
 
-  /** Returns null for a destroyed replica, and for a peer or another directory's replica. */
+  /// Returns null for a destroyed replica, and for a peer or another directory's replica.
   private @Nullable SalvagedReplica replica(Incarnation owner) {
     return !isOwn(owner) || destroyed.contains(owner)
         ? null
         : replicas.computeIfAbsent(owner, id -> new SalvagedReplica(id, segments, gapPositions));
   }
 
-  /** Finds a replica's identity from a corrupt block, even if the record's owner is corrupt. */
+  /// Finds a replica's identity from a corrupt block, even if the record's owner is corrupt.
   private @Nullable Identity unverifiedIdentity(Incarnation owner) {
     for (Map.Entry<Incarnation, byte[]> record : unverifiedIdentities.entrySet()) {
       if (mayName(record.getKey(), owner)) {
@@ -234,10 +228,8 @@ public final class SalvagedLog {
       }
     }
 
-    /**
-     * Takes identities, but never entries or terms, from a corrupt block. The cleaner packs the
-     * identities of all idle groups into one block, and each is otherwise lost with its whole log.
-     */
+    /// Takes identities, but never entries or terms, from a corrupt block. The cleaner packs the
+    /// identities of all idle groups into one block, and each is otherwise lost with its whole log.
     @Override
     public void corruptBlock(ByteBuffer records) {
       while (startsWithWholeRecord(records)) {

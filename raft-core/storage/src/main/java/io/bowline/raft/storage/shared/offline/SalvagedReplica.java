@@ -32,38 +32,34 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The intact records of one replica in a {@link SalvagedLog}.
- *
- * <p>Consecutive indexes do not prove that two entries belong to one log, because a lost block may
- * have overwritten the first one. Joining them would break log matching (Raft paper, section 5.3),
- * and a leader would never notice. The salvaged log therefore continues from one record to the next
- * only if at least one of these holds:
- *
- * <ol>
- *   <li>Both entries have the same term, so one leader wrote them.
- *   <li>The replica was the only voter, whose entries nobody can overwrite.
- *   <li>No block that could have held an overwrite was lost between the two records.
- * </ol>
- *
- * <p>Not thread-safe; calls block on disk I/O.
- */
+/// The intact records of one replica in a [SalvagedLog].
+///
+/// Consecutive indexes do not prove that two entries belong to one log, because a lost block may
+/// have overwritten the first one. Joining them would break log matching (Raft paper, section 5.3),
+/// and a leader would never notice. The salvaged log therefore continues from one record to the
+/// next only if at least one of these holds:
+///
+/// 1. Both entries have the same term, so one leader wrote them.
+/// 2. The replica was the only voter, whose entries nobody can overwrite.
+/// 3. No block that could have held an overwrite was lost between the two records.
+///
+/// Not thread-safe; calls block on disk I/O.
 public final class SalvagedReplica {
   private static final long NOWHERE = -1;
 
   private final Incarnation owner;
   private final SegmentFiles segments;
 
-  /** The log positions of all gaps, shared with the other replicas. */
+  /// The log positions of all gaps, shared with the other replicas.
   private final NavigableSet<Long> gaps;
 
-  /** The gaps that cannot have held an overwrite of this replica's entries. */
+  /// The gaps that cannot have held an overwrite of this replica's entries.
   private final Set<Long> harmlessGaps = new LinkedHashSet<>();
 
-  /** The latest record of each entry, by first index. The ranges do not overlap. */
+  /// The latest record of each entry, by first index. The ranges do not overlap.
   private final TreeMap<Long, EntryExtent> extents = new TreeMap<>();
 
-  /** The other replicas that this one has met or has seen in a membership. */
+  /// The other replicas that this one has met or has seen in a membership.
   private final Set<Incarnation> peers = new LinkedHashSet<>();
 
   private @Nullable Identity identity;
@@ -135,11 +131,9 @@ public final class SalvagedReplica {
     return floor == null || floor.getValue().last() < index ? null : floor.getValue();
   }
 
-  /**
-   * Notes a gap of exactly one block. A log with an entry of the current term matches the leader's,
-   * so an overwrite needs a higher term. That term would be durable in an earlier block than the
-   * overwrite (durability.md rule O2), and this gap has no room for both.
-   */
+  /// Notes a gap of exactly one block. A log with an entry of the current term matches the
+  /// leader's, so an overwrite needs a higher term. That term would be durable in an earlier block
+  /// than the overwrite (durability.md rule O2), and this gap has no room for both.
   void onLostBlock(long position) {
     if (ballotTerm == highestEntryTerm && gaps.higher(ballotPosition) == null) {
       harmlessGaps.add(position);
@@ -155,7 +149,7 @@ public final class SalvagedReplica {
     unverifiedIdentity = isPlausible ? unverified : null;
   }
 
-  /** Returns an identity record from a corrupt block, or null. Any of its fields may be wrong. */
+  /// Returns an identity record from a corrupt block, or null. Any of its fields may be wrong.
   public @Nullable Identity unverifiedIdentity() {
     return unverifiedIdentity;
   }
@@ -164,7 +158,7 @@ public final class SalvagedReplica {
     listedGroup = group;
   }
 
-  /** Returns whether the directory's {@code ReplicaList} has this replica. */
+  /// Returns whether the directory's `ReplicaList` has this replica.
   public boolean isListed() {
     return listedGroup != null;
   }
@@ -173,7 +167,7 @@ public final class SalvagedReplica {
     return lastPosition;
   }
 
-  /** Returns whether an interrupted offline command left this partial copy of a replica. */
+  /// Returns whether an interrupted offline command left this partial copy of a replica.
   boolean isUnfinishedCopy() {
     return identity != null && identity() == null && gaps.higher(lastPosition) == null;
   }
@@ -182,18 +176,18 @@ public final class SalvagedReplica {
     return owner;
   }
 
-  /** Returns the latest intact identity record, or null. A later one may be lost. */
+  /// Returns the latest intact identity record, or null. A later one may be lost.
   public @Nullable Identity identity() {
     return identity == null || SharedLogEditor.isUnfinished(identity) ? null : identity;
   }
 
-  /** Returns the replica's group, or null if nothing intact names it. */
+  /// Returns the replica's group, or null if nothing intact names it.
   public @Nullable GroupId group() {
     Identity known = identity();
     return known == null ? listedGroup : known.group();
   }
 
-  /** Names the replica for the operator. */
+  /// Names the replica for the operator.
   public String name() {
     return "replica " + owner + (group() == null ? "" : " of group " + group());
   }
@@ -202,33 +196,31 @@ public final class SalvagedReplica {
     return segments.directory.resolve(SnapshotFiles.DIRECTORY).resolve(owner.toString());
   }
 
-  /** Returns the highest term in any intact record. */
+  /// Returns the highest term in any intact record.
   public long highestTerm() {
     return Math.max(Math.max(ballotTerm, highestEntryTerm), start.term());
   }
 
-  /** Returns the highest index that the replica is known to have held. */
+  /// Returns the highest index that the replica is known to have held.
   public long lastSeen() {
     return Math.max(start.index(), extents.isEmpty() ? 0 : extents.lastEntry().getValue().last());
   }
 
-  /** Returns whether a lost block may have held entries after {@link #lastSeen}. */
+  /// Returns whether a lost block may have held entries after [#lastSeen].
   public boolean mayHaveHeldMore() {
     return gaps.higher(appendPosition) != null;
   }
 
-  /** Returns whether the replica has known another one that {@code latest} has not removed. */
+  /// Returns whether the replica has known another one that `latest` has not removed.
   public boolean hasPeers(Membership latest) {
     // A snapshot can list members whose records were all in lost blocks.
     return latest.members().size() > 1
         || peers.stream().anyMatch(peer -> !peer.equals(owner) && latest.removedAt(peer).isEmpty());
   }
 
-  /**
-   * Returns the longest log that provably contains or continues the snapshot's last entry, or else
-   * starts at index 1. Its entries before the snapshot matter if the snapshot holds only metadata,
-   * because they continue an older database, backup or full snapshot.
-   */
+  /// Returns the longest log that provably contains or continues the snapshot's last entry, or else
+  /// starts at index 1. Its entries before the snapshot matter if the snapshot holds only metadata,
+  /// because they continue an older database, backup or full snapshot.
   public LogShape logAround(@Nullable SnapshotMeta snapshot) throws IOException {
     if (snapshot == null) {
       return logAfter(EntryId.ZERO, initial(), 0);
@@ -254,12 +246,10 @@ public final class SalvagedReplica {
     return logAfter(base, latest.membership(), snapshot.replicatedTime());
   }
 
-  /**
-   * Returns the longest log that provably continues {@code base}.
-   *
-   * @param membership the membership at {@code base}, or null if it is unknown
-   * @param time the replicated time of {@code base}, which matters only if the log is empty
-   */
+  /// Returns the longest log that provably continues `base`.
+  ///
+  /// @param membership the membership at `base`, or null if it is unknown
+  /// @param time the replicated time of `base`, which matters only if the log is empty
   private LogShape logAfter(EntryId base, @Nullable Membership membership, long time)
       throws IOException {
     TermRuns terms = new TermRuns(base);
@@ -297,7 +287,7 @@ public final class SalvagedReplica {
         .allMatch(one -> one.role() == Member.Role.LEARNER || owner.equals(one.incarnation()));
   }
 
-  /** Returns the position of a record that shows the entry to be part of the log. */
+  /// Returns the position of a record that shows the entry to be part of the log.
   private long positionOf(EntryId entry) throws IOException {
     if (holds(entry)) {
       return Objects.requireNonNull(find(entry.index())).logPosition();
@@ -309,13 +299,13 @@ public final class SalvagedReplica {
     return find(entry.index()) != null && read(entry.index()).termAt(entry.index()) == entry.term();
   }
 
-  /** The cleaner moves old entries, so either record may come first. */
+  /// The cleaner moves old entries, so either record may come first.
   private boolean mayBeOverwrittenBetween(long one, long other) {
     return one == NOWHERE
         || !harmlessGaps.containsAll(gaps.subSet(Math.min(one, other), Math.max(one, other)));
   }
 
-  /** Reads the entries of one record from {@code first} on. That entry must be in the log. */
+  /// Reads the entries of one record from `first` on. That entry must be in the log.
   public EntryBatch read(long first) throws StorageException {
     EntryExtent extent = Objects.requireNonNull(find(first));
     Path path = segments.path(SegmentFiles.segment(extent.logPosition()));

@@ -34,37 +34,33 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
-/**
- * Installs new replicas in a stopped host's directory, for the disaster, renew and restore
- * commands.
- *
- * <p>Every record belongs to one incarnation, so a new replica needs its own copy of the entries.
- * The copy is built under a temporary group ID, and fenced so that it can never run. One block then
- * destroys the old replica and gives the copy the real group ID. A crash therefore leaves either
- * the old replica or the new one. The next editor deletes an unfinished copy.
- *
- * <p>Holds the directory's lock. Not thread-safe; calls block on disk I/O.
- */
+/// Installs new replicas in a stopped host's directory, for the disaster, renew and restore
+/// commands.
+///
+/// Every record belongs to one incarnation, so a new replica needs its own copy of the entries. The
+/// copy is built under a temporary group ID, and fenced so that it can never run. One block then
+/// destroys the old replica and gives the copy the real group ID. A crash therefore leaves either
+/// the old replica or the new one. The next editor deletes an unfinished copy.
+///
+/// Holds the directory's lock. Not thread-safe; calls block on disk I/O.
 public final class SharedLogEditor implements AutoCloseable {
-  /** Stored, and compared by later releases, so the text must not change. */
+  /// Stored, and compared by later releases, so the text must not change.
   private static final String UNFINISHED =
       "an interrupted recover, renew or restore left this partial copy: run the command again";
 
   private static final int COPY_BYTES = 1 << 20;
 
-  /**
-   * The log of a new replica.
-   *
-   * @param before the entry just before the first one
-   * @param time the replicated time of {@code before}, which matters only if the log is empty
-   * @param copyUpTo the last index to copy from the group's old replica
-   * @param appended entries that follow the copied ones; may be empty
-   */
+  /// The log of a new replica.
+  ///
+  /// @param before the entry just before the first one
+  /// @param time the replicated time of `before`, which matters only if the log is empty
+  /// @param copyUpTo the last index to copy from the group's old replica
+  /// @param appended entries that follow the copied ones; may be empty
   public record NewLog(EntryId before, long time, long copyUpTo, EntryBatch appended) {}
 
-  /** Supplies the entries to copy. */
+  /// Supplies the entries to copy.
   public interface EntrySource {
-    /** Returns at least one entry, starting at {@code first}. */
+    /// Returns at least one entry, starting at `first`.
     EntryBatch read(long first) throws StorageException;
   }
 
@@ -79,14 +75,14 @@ public final class SharedLogEditor implements AutoCloseable {
     log.identities.switchPrefix();
   }
 
-  /** Opens an existing host directory. */
+  /// Opens an existing host directory.
   public static SharedLogEditor open(Disk disk, Path directory, RandomGenerator random)
       throws IOException {
     SharedLogManifest manifest = SharedLogManifest.read(disk, directory);
     return open(disk, directory, manifest.cluster(), manifest.node(), random);
   }
 
-  /** Opens the host directory of this node, or creates it. */
+  /// Opens the host directory of this node, or creates it.
   public static SharedLogEditor open(
       Disk disk, Path directory, ClusterId cluster, NodeId node, RandomGenerator random)
       throws IOException {
@@ -111,12 +107,12 @@ public final class SharedLogEditor implements AutoCloseable {
     return editor;
   }
 
-  /** Returns whether this is the identity of a partial copy that an interrupted editor left. */
+  /// Returns whether this is the identity of a partial copy that an interrupted editor left.
   public static boolean isUnfinished(Identity identity) {
     return UNFINISHED.equals(identity.fence());
   }
 
-  /** Returns a view that reflects this editor's changes. */
+  /// Returns a view that reflects this editor's changes.
   public SharedLogInspection view() {
     return view;
   }
@@ -125,10 +121,8 @@ public final class SharedLogEditor implements AutoCloseable {
     return log.identities.newIncarnation();
   }
 
-  /**
-   * Durably copies a snapshot file for a replica that will be installed. If the replica is never
-   * installed, the next start deletes the copy.
-   */
+  /// Durably copies a snapshot file for a replica that will be installed. If the replica is never
+  /// installed, the next start deletes the copy.
   public void copySnapshot(Path snapshot, Incarnation to) throws IOException {
     Disk disk = log.segments.disk;
     Path directory = view.snapshotDirectory(to);
@@ -141,10 +135,8 @@ public final class SharedLogEditor implements AutoCloseable {
     disk.syncDirectory(directory);
   }
 
-  /**
-   * Atomically makes {@code identity} the group's replica, and deletes the old replica if there is
-   * one. The new replica's snapshots must already be durable.
-   */
+  /// Atomically makes `identity` the group's replica, and deletes the old replica if there is one.
+  /// The new replica's snapshots must already be durable.
   public void install(Identity identity, Ballot ballot, NewLog entries, EntrySource source)
       throws StorageException {
     GroupId group = identity.group();
@@ -184,17 +176,17 @@ public final class SharedLogEditor implements AutoCloseable {
     }
   }
 
-  /** Deletes the group's replica, if there is one. */
+  /// Deletes the group's replica, if there is one.
   public void remove(GroupId group) throws StorageException {
     log.destroy(group);
   }
 
-  /** Returns the marks of a replica that will be installed. */
+  /// Returns the marks of a replica that will be installed.
   public ReplicaMarks marks(Incarnation of) throws IOException {
     return log.snapshots(of).marks();
   }
 
-  /** The new replica keeps the old one's database, and so must distrust it for the same reason. */
+  /// The new replica keeps the old one's database, and so must distrust it for the same reason.
   public void copyRestoreMarker(Path from, Incarnation to) throws StorageException {
     try {
       if (new SnapshotFiles(log.segments.disk, from, 0).marks().isRestoring()) {
@@ -254,7 +246,7 @@ public final class SharedLogEditor implements AutoCloseable {
     log.close();
   }
 
-  /** Calls {@link BootFile#confirm} for a host directory whose lock the caller holds. */
+  /// Calls [BootFile#confirm] for a host directory whose lock the caller holds.
   public static void confirm(Disk disk, Path directory) throws IOException {
     SharedLogManifest manifest = SharedLogManifest.read(disk, directory);
     BootFile.confirm(disk, directory, manifest.id(), manifest.starts());

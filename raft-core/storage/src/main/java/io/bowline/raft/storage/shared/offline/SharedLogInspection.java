@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** A read-only view of a stopped host's directory, as the next start would recover it. */
+/// A read-only view of a stopped host's directory, as the next start would recover it.
 public final class SharedLogInspection {
   private final SegmentFiles segments;
   private final SharedLogRecovery recovery;
@@ -39,7 +39,7 @@ public final class SharedLogInspection {
     this.contents = contents;
   }
 
-  /** Verifies and indexes the whole log. The directory must not be in use. */
+  /// Verifies and indexes the whole log. The directory must not be in use.
   public static SharedLogInspection open(Disk disk, Path directory) throws IOException {
     SegmentFiles segments =
         new SegmentFiles(disk, directory, SharedLogManifest.read(disk, directory));
@@ -52,18 +52,18 @@ public final class SharedLogInspection {
     return new SharedLogInspection(segments, recovery, contents);
   }
 
-  /** Returns the stored groups, sorted by ID. The directory must not be in use. */
+  /// Returns the stored groups, sorted by ID. The directory must not be in use.
   public static List<StoredGroup> of(Disk disk, Path directory) throws IOException {
     SharedLogInspection log = open(disk, directory);
     return log.groups().stream().map(log::group).toList();
   }
 
-  /** Returns whether the directory has an identity file with the magic number of a host. */
+  /// Returns whether the directory has an identity file with the magic number of a host.
   public static boolean isHostDirectory(Disk disk, Path directory) throws IOException {
     return SharedLog.exists(disk, directory) && SharedLogManifest.existsIn(disk, directory);
   }
 
-  /** Returns the IDs of the stored groups, in order. */
+  /// Returns the IDs of the stored groups, in order.
   public List<GroupId> groups() {
     return List.copyOf(contents.groups().keySet());
   }
@@ -72,7 +72,7 @@ public final class SharedLogInspection {
     return contents.group(group) != null;
   }
 
-  /** Returns the state of a group, which must exist. */
+  /// Returns the state of a group, which must exist.
   public StoredGroup group(GroupId group) {
     GroupLogIndex log = Objects.requireNonNull(contents.group(group));
     byte[] identity = Objects.requireNonNull(contents.metadata.get(log.owner, RecordKind.IDENTITY));
@@ -83,18 +83,18 @@ public final class SharedLogInspection {
         log.bytes());
   }
 
-  /** Returns the last boot ID that the directory remembers of each peer's directory. */
+  /// Returns the last boot ID that the directory remembers of each peer's directory.
   public Map<Incarnation, BootId> peerBootIds() {
     return contents.peerBootIds();
   }
 
-  /** Returns the report that the group would get at the next start. */
+  /// Returns the report that the group would get at the next start.
   public RecoveryReport report(StoredGroup group) {
     return recovery.report(
         group.log().last().index() - group.log().before().index(), group.bytes());
   }
 
-  /** Reads about {@code maxBytes} of a group's entries. The result is empty outside its log. */
+  /// Reads about `maxBytes` of a group's entries. The result is empty outside its log.
   public EntryBatch read(GroupId group, long firstIndex, long maxBytes) throws StorageException {
     GroupLogIndex log = Objects.requireNonNull(contents.group(group));
     List<EntryBatch> parts = new ArrayList<>();
@@ -108,7 +108,7 @@ public final class SharedLogInspection {
     return EntryBatch.join(parts);
   }
 
-  /** Returns the directory for a replica's snapshots, which need not exist. */
+  /// Returns the directory for a replica's snapshots, which need not exist.
   public Path snapshotDirectory(Incarnation replica) {
     return segments.directory.resolve(SnapshotFiles.DIRECTORY).resolve(replica.toString());
   }

@@ -1,4 +1,4 @@
-/** Inspects, edits and salvages the shared log of a stopped host. */
+/// Inspects, edits and salvages the shared log of a stopped host.
 @NullMarked
 package io.bowline.raft.storage.shared.offline;
 

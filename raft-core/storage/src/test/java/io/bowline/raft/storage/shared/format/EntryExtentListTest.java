@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
 
-/** Tests the size estimates from which a restarted group schedules its next snapshot. */
+/// Tests the size estimates from which a restarted group schedules its next snapshot.
 class EntryExtentListTest {
   private static final long LARGE = RecordKind.HEADER_BYTES + 100_000;
 

@@ -26,44 +26,37 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads the archive of one group and bootstrap ID, as it was when it was found. It takes no lock
- * and changes no file, so the archiver may be running.
- *
- * <p>The state after an entry can be restored if a backup ends at or before that entry, and every
- * entry in between is archived. Each refusal names the nearest targets that can be restored.
- */
+/// Reads the archive of one group and bootstrap ID, as it was when it was found. It takes no lock
+/// and changes no file, so the archiver may be running.
+///
+/// The state after an entry can be restored if a backup ends at or before that entry, and every
+/// entry in between is archived. Each refusal names the nearest targets that can be restored.
 public final class Archive {
   private static final Pattern FOLDER_NAME =
       Pattern.compile("(?!\\.{2,3}[0-9a-f]{32}$)([\\w.-]{1,63})\\.([0-9a-f]{32})");
 
-  /** An idle group's last record can precede a backup by a minute. */
+  /// An idle group's last record can precede a backup by a minute.
   private static final Duration MAX_RECORD_LAG = Duration.ofMinutes(2);
 
-  /** Entries and times that can all be restored. Both ends are included. */
+  /// Entries and times that can all be restored. Both ends are included.
   public record Range(long firstIndex, Instant from, long lastIndex, Instant until) {
     boolean contains(long index) {
       return firstIndex <= index && index <= lastIndex;
     }
   }
 
-  /**
-   * The recipe for the state after the entry {@code last}: a verified backup, and then {@link
-   * #entries}.
-   *
-   * @param date the date of that entry
-   * @param estimated whether that date, or the choice of the entry, relies on an estimate
-   */
+  /// The recipe for the state after the entry `last`: a verified backup, and then [#entries].
+  ///
+  /// @param date the date of that entry
+  /// @param estimated whether that date, or the choice of the entry, relies on an estimate
   public record Target(
       Archive archive, ArchivedBackup backup, EntryId last, Instant date, boolean estimated) {
-    /** Returns the consecutive entries after the backup, up to {@link #last}. */
+    /// Returns the consecutive entries after the backup, up to [#last].
     public Cursor entries() {
       return archive.read(backup.last().index() + 1, last.index());
     }
 
-    /**
-     * Returns the last index of a newer backup that was not chosen because it is lost or corrupt.
-     */
+    /// Returns the last index of a newer backup that was not chosen because it is lost or corrupt.
     public Optional<Long> skippedBackup() {
       return Stream.concat(
               archive.missingBackups(), archive.backups.stream().map(other -> other.last().index()))
@@ -80,10 +73,10 @@ public final class Archive {
   private final List<ArchiveSegment> segments;
   private final List<Range> ranges = new ArrayList<>();
 
-  /** An open segment whose later entries are unreadable, or null if there is none. */
+  /// An open segment whose later entries are unreadable, or null if there is none.
   private @Nullable Path corruptOpenFile;
 
-  /** Explains that the folder holds two archives, or is null if it holds one. */
+  /// Explains that the folder holds two archives, or is null if it holds one.
   private final @Nullable String mergeProblem;
 
   Archive(ArchiveFolder folder, GroupId group) throws IOException {
@@ -120,10 +113,8 @@ public final class Archive {
     }
   }
 
-  /**
-   * Detects a new folder that was copied over an old one of the same name, whose segments would
-   * hide or continue each other. A folder has only one segment 1, and no other begins before it.
-   */
+  /// Detects a new folder that was copied over an old one of the same name, whose segments would
+  /// hide or continue each other. A folder has only one segment 1, and no other begins before it.
   private @Nullable String describeMerge(List<ArchiveSegment> all) {
     ArchiveSegment first =
         all.stream()
@@ -164,17 +155,15 @@ public final class Archive {
     return ranges.stream().filter(range -> range.contains(index)).findFirst().orElse(null);
   }
 
-  /** Returns whether the path is an archiver's directory, or one of the folders in it. */
+  /// Returns whether the path is an archiver's directory, or one of the folders in it.
   public static boolean isArchive(Disk disk, Path directory) throws IOException {
     return !folderPaths(disk, directory).isEmpty();
   }
 
-  /**
-   * Finds the archives in an archiver's directory, or opens one folder. Sorts them by group, and
-   * then by the date at which they end.
-   *
-   * @throws StorageException if there is none
-   */
+  /// Finds the archives in an archiver's directory, or opens one folder. Sorts them by group, and
+  /// then by the date at which they end.
+  ///
+  /// @throws StorageException if there is none
   public static List<Archive> find(Disk disk, Path directory) throws IOException {
     List<Archive> found = new ArrayList<>();
     for (GroupId group : requireGroups(disk, directory)) {
@@ -183,7 +172,7 @@ public final class Archive {
     return found;
   }
 
-  /** Opens the folders of one group, if any, oldest first. Reads no file of another group. */
+  /// Opens the folders of one group, if any, oldest first. Reads no file of another group.
   public static List<Archive> find(Disk disk, Path directory, GroupId group) throws IOException {
     List<Archive> found = new ArrayList<>();
     for (ArchiveFolder folder : folders(disk, directory, group)) {
@@ -209,12 +198,12 @@ public final class Archive {
     return GroupId.of(matchName(folder).replaceFirst("$1"));
   }
 
-  /** Returns the groups that have a folder, in order. Reads no file. */
+  /// Returns the groups that have a folder, in order. Reads no file.
   public static List<GroupId> groups(Disk disk, Path directory) throws IOException {
     return folderPaths(disk, directory).stream().map(Archive::groupOf).distinct().sorted().toList();
   }
 
-  /** Like {@link #groups}, but throws a {@link StorageException} if there is none. */
+  /// Like [#groups], but throws a [StorageException] if there is none.
   public static List<GroupId> requireGroups(Disk disk, Path directory) throws IOException {
     List<GroupId> found = groups(disk, directory);
     if (found.isEmpty()) {
@@ -226,7 +215,7 @@ public final class Archive {
     return found;
   }
 
-  /** Returns the folders in a directory, or the path itself if it is a folder. */
+  /// Returns the folders in a directory, or the path itself if it is a folder.
   public static List<Path> folderPaths(Disk disk, Path directory) throws IOException {
     Path absolute = directory.toAbsolutePath().normalize();
     if (matchName(absolute).matches()) {
@@ -242,13 +231,13 @@ public final class Archive {
         .toList();
   }
 
-  /** Returns the date at which this folder began. Without a manifest, pruning advances it. */
+  /// Returns the date at which this folder began. Without a manifest, pruning advances it.
   public Instant firstDate() {
     long oldest = segments.isEmpty() ? 0 : segments.getFirst().from();
     return Instant.ofEpochMilli(manifest == null ? oldest : manifest.created());
   }
 
-  /** Returns the date of the last record. */
+  /// Returns the date of the last record.
   public Instant lastDate() {
     return segments.isEmpty() ? firstDate() : Instant.ofEpochMilli(segments.getLast().until());
   }
@@ -257,7 +246,7 @@ public final class Archive {
     return manifest;
   }
 
-  /** Returns the cluster ID, or null for a folder without a manifest, such as one of preview 6. */
+  /// Returns the cluster ID, or null for a folder without a manifest, such as one of preview 6.
   public @Nullable String cluster() {
     return manifest == null ? null : manifest.cluster();
   }
@@ -268,7 +257,7 @@ public final class Archive {
         || manifest.cluster().equals(other.cluster());
   }
 
-  /** Returns this cluster's next folder among the group's, which are oldest first, or null. */
+  /// Returns this cluster's next folder among the group's, which are oldest first, or null.
   public @Nullable Archive successorIn(List<Archive> folders) {
     return folders.stream()
         .skip(folders.indexOf(this) + 1L)
@@ -281,12 +270,12 @@ public final class Archive {
     return manifest != null && manifest.state() == FolderManifest.State.DESTROYED;
   }
 
-  /** Returns whether the archiver has found that the group no longer has this history. */
+  /// Returns whether the archiver has found that the group no longer has this history.
   public boolean hasDiverged() {
     return manifest != null && manifest.state() == FolderManifest.State.DIVERGED;
   }
 
-  /** Returns the last index of each recent backup that is pruned or lost, in ascending order. */
+  /// Returns the last index of each recent backup that is pruned or lost, in ascending order.
   Stream<Long> missingBackups() {
     return manifest == null
         ? Stream.empty()
@@ -294,7 +283,7 @@ public final class Archive {
             .filter(index -> backups.stream().noneMatch(backup -> backup.last().index() == index));
   }
 
-  /** Returns whether the manifest names a later segment than the folder has. */
+  /// Returns whether the manifest names a later segment than the folder has.
   public boolean hasLostItsEnd() {
     long last = segments.isEmpty() ? 0 : segments.getLast().number();
     return manifest != null && last < manifest.lastSegment();
@@ -332,23 +321,23 @@ public final class Archive {
     return mergeProblem;
   }
 
-  /** Returns the backups, oldest first. */
+  /// Returns the backups, oldest first.
   public List<ArchivedBackup> backups() {
     return backups;
   }
 
-  /** Returns the ranges that can be restored, oldest first. A gap lies between any two. */
+  /// Returns the ranges that can be restored, oldest first. A gap lies between any two.
   public List<Range> ranges() {
     return List.copyOf(ranges);
   }
 
-  /** Returns the term of the first backup, or 0 if there was none. */
+  /// Returns the term of the first backup, or 0 if there was none.
   long firstTerm() {
     long oldest = backups.isEmpty() ? 0 : backups.getFirst().last().term();
     return manifest == null || manifest.firstTerm() == 0 ? oldest : manifest.firstTerm();
   }
 
-  /** Returns the highest term of the backups and of the last intact entries. */
+  /// Returns the highest term of the backups and of the last intact entries.
   public long highestTerm() throws IOException {
     EntryStamp last = lastEntry();
     return highestTerm(backups, last == null ? 0 : last.id().term());
@@ -358,7 +347,7 @@ public final class Archive {
     return backups.stream().mapToLong(backup -> backup.last().term()).reduce(atLeast, Math::max);
   }
 
-  /** Like {@link #highestTerm()}, over all folders of this group that lie next to this one. */
+  /// Like [#highestTerm()], over all folders of this group that lie next to this one.
   public long highestTermOfAnyHistory() throws IOException {
     Path parent = Objects.requireNonNull(folder().toAbsolutePath().getParent());
     long term = highestTerm();
@@ -375,7 +364,7 @@ public final class Archive {
     return term;
   }
 
-  /** Returns the last intact entry, or null if there is none. */
+  /// Returns the last intact entry, or null if there is none.
   @Nullable EntryStamp lastEntry() throws IOException {
     EntryStamp last = null;
     for (int i = segments.size() - 1; i >= 0 && last == null; i--) {
@@ -389,7 +378,7 @@ public final class Archive {
     return last;
   }
 
-  /** Returns the size of the segments that hold the entries from {@code first} to {@code last}. */
+  /// Returns the size of the segments that hold the entries from `first` to `last`.
   public long segmentBytes(long first, long last) {
     return segments.stream()
         .filter(segment -> Math.max(first, segment.after() + 1) <= Math.min(last, segment.last()))
@@ -397,7 +386,7 @@ public final class Archive {
         .sum();
   }
 
-  /** Chooses the last archived entry. Refuses if the result would lack later entries. */
+  /// Chooses the last archived entry. Refuses if the result would lack later entries.
   public Target locateLast() throws IOException {
     requireIntactEnd();
     if (hasLostItsEnd()) {
@@ -409,7 +398,7 @@ public final class Archive {
     return locate(lastIndex());
   }
 
-  /** Returns the highest index that any file names, even a corrupt one or one after a gap. */
+  /// Returns the highest index that any file names, even a corrupt one or one after a gap.
   public long lastIndex() {
     long lastBackup = backups.isEmpty() ? 0 : backups.getLast().last().index();
     return segments.stream().mapToLong(ArchiveSegment::last).reduce(lastBackup, Math::max);
@@ -424,7 +413,7 @@ public final class Archive {
     }
   }
 
-  /** Chooses the newest intact backup from which the state after the entry can be restored. */
+  /// Chooses the newest intact backup from which the state after the entry can be restored.
   public Target locate(long index) throws IOException {
     if (mergeProblem != null) {
       throw new StorageException(mergeProblem);
@@ -477,7 +466,7 @@ public final class Archive {
     return read(index, index).next();
   }
 
-  /** Describes the closest ends of ranges on both sides of a time or an index. */
+  /// Describes the closest ends of ranges on both sides of a time or an index.
   static String nearest(
       List<Archive> archives, long target, ToLongFunction<Range> start, ToLongFunction<Range> end) {
     List<Range> all = archives.stream().flatMap(archive -> archive.ranges.stream()).toList();
@@ -530,12 +519,12 @@ public final class Archive {
             + nextBackup(Math.max(index, segment.last() - 1)));
   }
 
-  /** Returns the archived entries from {@code first} to {@code last}, inclusive. Skips gaps. */
+  /// Returns the archived entries from `first` to `last`, inclusive. Skips gaps.
   public Cursor read(long first, long last) {
     return new Cursor(first, last);
   }
 
-  /** Like {@link #read(long, long)}, but skips the segments that lie outside the given period. */
+  /// Like [#read(long, long)], but skips the segments that lie outside the given period.
   public Cursor read(long first, long last, Instant since, Instant until) {
     long from =
         segments.stream()
@@ -552,14 +541,14 @@ public final class Archive {
     return read(Math.max(first, from), until.isBefore(lastDate()) ? Math.min(last, to) : last);
   }
 
-  /** Reads entries in order, and holds one segment in memory. Not thread-safe. */
+  /// Reads entries in order, and holds one segment in memory. Not thread-safe.
   public final class Cursor {
     private final Iterator<ArchiveSegment> remaining = segments.iterator();
     private final long last;
     private long next;
     private Iterator<ArchiveRecord> records = Collections.emptyIterator();
 
-    /** The error to throw if the current segment's intact records are not enough. */
+    /// The error to throw if the current segment's intact records are not enough.
     private @Nullable StorageException corruption;
 
     private Cursor(long first, long last) {
@@ -567,7 +556,7 @@ public final class Archive {
       this.last = last;
     }
 
-    /** Returns at least one entry, or null at the end. */
+    /// Returns at least one entry, or null at the end.
     public @Nullable DatedEntries next() throws IOException {
       while (next <= last) {
         if (records.hasNext()) {

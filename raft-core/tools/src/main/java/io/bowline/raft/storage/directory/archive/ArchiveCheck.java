@@ -10,18 +10,14 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Checks that the promised window of one group can be restored, without reading its files in full.
- *
- * <p>The window reaches back by the folder's retention, but not before its first backup. After a
- * rewind it spans several folders. Each must be complete, but only the latest must be current.
- */
+/// Checks that the promised window of one group can be restored, without reading its files in full.
+///
+/// The window reaches back by the folder's retention, but not before its first backup. After a
+/// rewind it spans several folders. Each must be complete, but only the latest must be current.
 public final class ArchiveCheck {
-  /**
-   * A reason to fail the check.
-   *
-   * @param isGap whether the archiver missed entries, as opposed to a fault that needs a repair
-   */
+  /// A reason to fail the check.
+  ///
+  /// @param isGap whether the archiver missed entries, as opposed to a fault that needs a repair
   public record Problem(boolean isGap, String text) {}
 
   private final Instant now;
@@ -33,13 +29,11 @@ public final class ArchiveCheck {
     this.since = since;
   }
 
-  /**
-   * Returns the problems of a group.
-   *
-   * @param folders the group's folders, oldest first
-   * @param maxAge the age at which an archive is stale; null checks only that it has a backup
-   * @param since losses that ended by this time are acknowledged
-   */
+  /// Returns the problems of a group.
+  ///
+  /// @param folders the group's folders, oldest first
+  /// @param maxAge the age at which an archive is stale; null checks only that it has a backup
+  /// @param since losses that ended by this time are acknowledged
   public static List<Problem> run(
       List<Archive> folders, @Nullable Duration maxAge, Instant since, Instant now)
       throws IOException {
@@ -59,17 +53,15 @@ public final class ArchiveCheck {
     return check.problems;
   }
 
-  /** Reports each folder that has lost its last segment, even before the window. */
+  /// Reports each folder that has lost its last segment, even before the window.
   public static List<Problem> findLostEnds(List<Archive> folders, Instant since, Instant now) {
     ArchiveCheck check = new ArchiveCheck(now, since);
     folders.forEach(folder -> check.checkLastSegment(folder, check.endOf(folder, folders)));
     return check.problems;
   }
 
-  /**
-   * Returns a note if the archive is younger than its retention. That is no problem in itself, but
-   * it is the only sign of an archive that began again on an empty volume.
-   */
+  /// Returns a note if the archive is younger than its retention. That is no problem in itself, but
+  /// it is the only sign of an archive that began again on an empty volume.
   public static Optional<String> noteShortHistory(List<Archive> folders, Instant now) {
     Duration keep = latestKeep(folders);
     return folders.stream()
@@ -81,7 +73,7 @@ public final class ArchiveCheck {
                 .formatted(folders.getFirst().group(), from, ArchivePolicy.withRemedy(keep)));
   }
 
-  /** Returns the time until which a folder was in use. */
+  /// Returns the time until which a folder was in use.
   private Instant endOf(Archive folder, List<Archive> folders) {
     Archive successor = folder.successorIn(folders);
     if (successor != null) {
@@ -126,7 +118,7 @@ public final class ArchiveCheck {
     }
   }
 
-  /** Checks the part of the window that belongs to a folder, which was in use until {@code end}. */
+  /// Checks the part of the window that belongs to a folder, which was in use until `end`.
   private void checkWindow(Archive folder, Duration keep, Instant end) throws IOException {
     FolderManifest manifest = folder.manifest();
     Instant start = later(since, now.minus(keep));
@@ -173,10 +165,8 @@ public final class ArchiveCheck {
     }
   }
 
-  /**
-   * Fails unless the next backup precedes the window. An older backup is no substitute, because its
-   * replay may cross a release of the service.
-   */
+  /// Fails unless the next backup precedes the window. An older backup is no substitute, because
+  /// its replay may cross a release of the service.
   private void checkMissingBackup(Archive folder, long index, Instant start) {
     if (folder.backups().stream()
         .noneMatch(next -> next.last().index() > index && !next.date().isAfter(start))) {
@@ -188,7 +178,7 @@ public final class ArchiveCheck {
     }
   }
 
-  /** A range that no segment follows has no gap, even if a backup is ahead of the entries. */
+  /// A range that no segment follows has no gap, even if a backup is ahead of the entries.
   private void checkGap(Archive folder, Range before, Instant end) {
     ArchiveSegment previous = null;
     for (ArchiveSegment segment : folder.segments()) {

@@ -24,22 +24,20 @@ import java.util.Locale;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Names and reads the files of one group and bootstrap ID. It changes none of them. */
+/// Names and reads the files of one group and bootstrap ID. It changes none of them.
 record ArchiveFolder(Disk disk, Path path, FoundingId bootstrapId) {
-  /** The maximum size of a segment, unless it has only one record. */
+  /// The maximum size of a segment, unless it has only one record.
   static final int SEGMENT_BYTES = 8 << 20;
 
   private static final int MAX_FILE_BYTES = SEGMENT_BYTES + Frame.MAX_PAYLOAD_BYTES;
 
-  /**
-   * The intact records at the start of a segment's file.
-   *
-   * @param extent describes those records; null if there are none
-   * @param corrupt whether a record that had been fsynced is missing from them
-   */
+  /// The intact records at the start of a segment's file.
+  ///
+  /// @param extent describes those records; null if there are none
+  /// @param corrupt whether a record that had been fsynced is missing from them
   record Content(List<ArchiveRecord> records, @Nullable ArchiveSegment extent, boolean corrupt) {}
 
-  /** Returns the backups, oldest first. */
+  /// Returns the backups, oldest first.
   List<ArchivedBackup> backups() throws IOException {
     return parseNames(".backup", 5).stream()
         .map(n -> backup(new EntryId(n[0], n[1]), n[2], (int) n[3], (int) n[4]))
@@ -68,7 +66,7 @@ record ArchiveFolder(Disk disk, Path path, FoundingId bootstrapId) {
         path.resolve(name), last, Instant.ofEpochMilli(date), feature, application);
   }
 
-  /** Returns the sealed segments, oldest first. */
+  /// Returns the sealed segments, oldest first.
   List<ArchiveSegment> sealedSegments() throws IOException {
     return parseNames(".entries", 6).stream()
         .map(n -> new ArchiveSegment(n[0], n[1], n[2], n[3], n[4], n[5]))
@@ -79,7 +77,7 @@ record ArchiveFolder(Disk disk, Path path, FoundingId bootstrapId) {
     return parseNames(".open", 1).stream().map(n -> n[0]).toList();
   }
 
-  /** Returns the numbers in each name that consists of {@code count} numbers and the suffix. */
+  /// Returns the numbers in each name that consists of `count` numbers and the suffix.
   private List<long[]> parseNames(String suffix, int count) throws IOException {
     return disk.list(path).stream()
         .filter(name -> name.endsWith(suffix))
@@ -109,7 +107,7 @@ record ArchiveFolder(Disk disk, Path path, FoundingId bootstrapId) {
     return new Content(content.records(), content.extent(), !segment.equals(content.extent()));
   }
 
-  /** Reads a segment that was listed as open, even if the archiver has sealed it since. */
+  /// Reads a segment that was listed as open, even if the archiver has sealed it since.
   Content readOpen(long number) throws IOException {
     try {
       return read(openFile(number), number, MAX_FILE_BYTES);
@@ -153,7 +151,7 @@ record ArchiveFolder(Disk disk, Path path, FoundingId bootstrapId) {
     return new Content(records, extent, corrupt);
   }
 
-  /** Reads a whole backup, and checks its checksums and its bootstrap ID. */
+  /// Reads a whole backup, and checks its checksums and its bootstrap ID.
   SnapshotMeta verifyBackup(Path file) throws IOException {
     SnapshotMeta meta;
     try {
@@ -165,7 +163,7 @@ record ArchiveFolder(Disk disk, Path path, FoundingId bootstrapId) {
     return meta;
   }
 
-  /** Verifies a published backup, and that it is the one that its name describes. */
+  /// Verifies a published backup, and that it is the one that its name describes.
   EntryStamp verify(ArchivedBackup backup) throws IOException {
     SnapshotMeta meta = verifyBackup(backup.file());
     EntryId last = meta.last();

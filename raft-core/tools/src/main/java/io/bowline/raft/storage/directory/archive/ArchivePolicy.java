@@ -8,33 +8,29 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The schedule and the retention that an operator has asked for.
- *
- * @param backupAfterBytes a backup is also due once this many bytes of entries follow the last one
- * @param keep how far back a restore must be possible; null to leave each folder's retention as it
- *     is
- * @param confirmed whether {@code keep} may shorten a retention to under an hour
- */
+/// The schedule and the retention that an operator has asked for.
+///
+/// @param backupAfterBytes a backup is also due once this many bytes of entries follow the last one
+/// @param keep how far back a restore must be possible; null to leave each folder's retention as it
+///   is
+/// @param confirmed whether `keep` may shorten a retention to under an hour
 public record ArchivePolicy(
     Duration backupEvery, long backupAfterBytes, @Nullable Duration keep, boolean confirmed) {
   static final Duration DEFAULT_KEEP = Duration.ofDays(7);
 
-  /** A shorter retention is probably a slip, such as {@code 1M} for a month. */
+  /// A shorter retention is probably a slip, such as `1M` for a month.
   private static final Duration MIN_UNCONFIRMED_KEEP = Duration.ofHours(1);
 
   private static final Duration MAX_PRUNING_DELAY = Duration.ofMinutes(2);
 
-  /** Creates a policy that takes backups only by time. */
+  /// Creates a policy that takes backups only by time.
   public ArchivePolicy(Duration backupEvery, @Nullable Duration keep) {
     this(backupEvery, Long.MAX_VALUE, keep, false);
   }
 
-  /**
-   * Returns the retention for a folder.
-   *
-   * @param stored the folder's own or inherited retention, if any
-   */
+  /// Returns the retention for a folder.
+  ///
+  /// @param stored the folder's own or inherited retention, if any
   Duration chooseKeep(@Nullable Duration stored, Archive folder, Instant now) {
     List<ArchivedBackup> backups = folder.backups();
     if (keep != null) {
@@ -56,7 +52,7 @@ public record ArchivePolicy(
     return Duration.ofDays(Math.max(days, DEFAULT_KEEP.toDays()));
   }
 
-  /** Describes this policy for a folder with the given retention. */
+  /// Describes this policy for a folder with the given retention.
   String describe(Duration chosen) {
     String text =
         "keeping " + withRemedy(chosen) + ", with a backup every " + withRemedy(backupEvery);

@@ -10,14 +10,12 @@ import java.util.stream.LongStream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One reply of a member, as a segment stores it: a header and the log's frames.
- *
- * @param last the index of the last archived entry, even if this record has no entries
- * @param until the date up to which the archive is complete with this record
- * @param featureLevel from the last membership that was archived; 0 if there was none
- * @param applicationLevel likewise
- */
+/// One reply of a member, as a segment stores it: a header and the log's frames.
+///
+/// @param last the index of the last archived entry, even if this record has no entries
+/// @param until the date up to which the archive is complete with this record
+/// @param featureLevel from the last membership that was archived; 0 if there was none
+/// @param applicationLevel likewise
 record ArchiveRecord(
     FoundingId bootstrapId,
     DatedEntries dated,
@@ -34,7 +32,7 @@ record ArchiveRecord(
   private static final int LENGTH_AT = 12;
   private static final int ESTIMATED = 1;
 
-  /** Returns the index that precedes this record's entries. */
+  /// Returns the index that precedes this record's entries.
   long after() {
     return last - dated.entries().count();
   }
@@ -43,7 +41,7 @@ record ArchiveRecord(
     return HEADER_BYTES + (int) dated.entries().byteLength();
   }
 
-  /** Encodes this record for the given offset in its file. */
+  /// Encodes this record for the given offset in its file.
   ByteBuffer encode(int offset) {
     ByteBuffer out = FieldCodec.buffer(bytes());
     out.putInt(MAGIC).putInt(VERSION).putInt(offset).putInt(bytes() - HEADER_BYTES);
@@ -55,7 +53,7 @@ record ArchiveRecord(
     return out.flip();
   }
 
-  /** Returns whether an intact header starts at the offset. */
+  /// Returns whether an intact header starts at the offset.
   static boolean startsAt(ByteBuffer file, int offset) {
     return file.limit() - offset >= HEADER_BYTES
         && file.getInt(offset) == MAGIC
@@ -63,11 +61,9 @@ record ArchiveRecord(
         && file.getInt(offset + CRC_AT) == FieldCodec.checksum(file, offset, CRC_AT, new CRC32C());
   }
 
-  /**
-   * Decodes the record at the offset, or returns null if it is incomplete or corrupt.
-   *
-   * @throws NewerFormatException if a later release wrote it
-   */
+  /// Decodes the record at the offset, or returns null if it is incomplete or corrupt.
+  ///
+  /// @throws NewerFormatException if a later release wrote it
   static @Nullable ArchiveRecord decode(ByteBuffer file, int offset) {
     if (!startsAt(file, offset)) {
       return null;

@@ -12,26 +12,25 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 
-/** Finds the target of a restore among the folders of one group. */
+/// Finds the target of a restore among the folders of one group.
 public final class ArchiveSearch {
-  /** The number of elections that a new group may plausibly hold before its first backup. */
+  /// The number of elections that a new group may plausibly hold before its first backup.
   private static final long BOOTSTRAP_TERMS = 20;
 
-  /** A rewind ends the old history before the new one begins, but the clocks may differ. */
+  /// A rewind ends the old history before the new one begins, but the clocks may differ.
   private static final Duration MAX_OVERLAP = Duration.ofMinutes(1);
 
-  /** The last entry that an archive dates at or before some time. */
+  /// The last entry that an archive dates at or before some time.
   private record Match(Archive archive, long index, boolean estimated) {}
 
   private ArchiveSearch() {}
 
-  /**
-   * Returns the folder that has replaced all the others, as after a rewind. Being the newest proves
-   * nothing, because another cluster, a drill or a mistaken bootstrap can have written last.
-   *
-   * @param archives the folders of one group, oldest first
-   * @throws StorageException if there is no such folder; the message lists them all
-   */
+  /// Returns the folder that has replaced all the others, as after a rewind. Being the newest
+  /// proves nothing, because another cluster, a drill or a mistaken bootstrap can have written
+  /// last.
+  ///
+  /// @param archives the folders of one group, oldest first
+  /// @throws StorageException if there is no such folder; the message lists them all
   public static Archive currentHistory(List<Archive> archives) throws IOException {
     Archive newest = archives.getLast();
     for (Archive other : archives.subList(0, archives.size() - 1)) {
@@ -47,7 +46,7 @@ public final class ArchiveSearch {
     return newest;
   }
 
-  /** Refuses a target that was found among several clusters, unless it is in the given one. */
+  /// Refuses a target that was found among several clusters, unless it is in the given one.
   public static void requireCluster(List<Archive> archives, Target target, String cluster)
       throws IOException {
     Archive chosen = target.archive();
@@ -77,7 +76,7 @@ public final class ArchiveSearch {
             .formatted(archives.getFirst().group(), String.join("; ", folders)));
   }
 
-  /** Chooses the last entry that was applied by the given time, in the archives of one group. */
+  /// Chooses the last entry that was applied by the given time, in the archives of one group.
   public static Target locate(List<Archive> archives, Instant time) throws IOException {
     long millis = millis(time);
     List<Match> matches = new ArrayList<>();
@@ -144,7 +143,7 @@ public final class ArchiveSearch {
     throw archive.corrupt(segment, content);
   }
 
-  /** Chooses the entry that precedes the given one, in the archives of one group. */
+  /// Chooses the entry that precedes the given one, in the archives of one group.
   public static Target locateBefore(List<Archive> archives, EntryId entry) throws IOException {
     long index = entry.index();
     List<Match> matches = new ArrayList<>();

@@ -14,7 +14,7 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.function.DoubleConsumer;
 
-/** Finds the damaged and missing files of one folder. The archiver may be running. */
+/// Finds the damaged and missing files of one folder. The archiver may be running.
 public final class ArchiveVerifier {
   private final Archive archive;
   private final ArchiveFolder folder;
@@ -25,19 +25,17 @@ public final class ArchiveVerifier {
     this(archive, Instant.MIN);
   }
 
-  /** Creates a verifier that does not report the loss of segments that ended by {@code since}. */
+  /// Creates a verifier that does not report the loss of segments that ended by `since`.
   public ArchiveVerifier(Archive archive, Instant since) {
     this.archive = archive;
     this.folder = archive.files();
     this.since = since;
   }
 
-  /**
-   * Reads every file, and returns a description of each one that is corrupt, foreign or missing, or
-   * that continues another history.
-   *
-   * @param progress receives the fraction of the files that have been read
-   */
+  /// Reads every file, and returns a description of each one that is corrupt, foreign or missing,
+  /// or that continues another history.
+  ///
+  /// @param progress receives the fraction of the files that have been read
   public List<String> verify(DoubleConsumer progress) throws IOException {
     List<ArchivedBackup> backups = archive.backups();
     List<ArchiveSegment> segments = archive.segments();
@@ -69,7 +67,7 @@ public final class ArchiveVerifier {
     return problems;
   }
 
-  /** Returns the damage that shows without reading the backups and the sealed segments. */
+  /// Returns the damage that shows without reading the backups and the sealed segments.
   List<String> findEvidentDamage() throws IOException {
     List<String> problems = new ArrayList<>();
     for (ArchivedBackup backup : archive.backups()) {
@@ -104,10 +102,8 @@ public final class ArchiveVerifier {
     }
   }
 
-  /**
-   * The archiver numbers its segments consecutively, even across a gap. Pruning deletes only those
-   * that precede every remaining backup.
-   */
+  /// The archiver numbers its segments consecutively, even across a gap. Pruning deletes only those
+  /// that precede every remaining backup.
   private boolean isFileMissingBetween(ArchiveSegment previous, ArchiveSegment next)
       throws IOException {
     return next.number() > previous.number() + 1
@@ -116,12 +112,10 @@ public final class ArchiveVerifier {
         && folder.backups().stream().anyMatch(backup -> backup.last().index() < next.after());
   }
 
-  /**
-   * Checks a segment's checksums and its history.
-   *
-   * @param stamps the previous entry and the ends of the later backups, which the entries must
-   *     match
-   */
+  /// Checks a segment's checksums and its history.
+  ///
+  /// @param stamps the previous entry and the ends of the later backups, which the entries must
+  ///   match
   private void requireIntact(ArchiveSegment segment, Queue<EntryStamp> stamps) throws IOException {
     Content content = archive.content(segment);
     if (content.corrupt() && !archive.isOpen(segment)) {

@@ -4,6 +4,6 @@ import io.bowline.raft.model.EntryId;
 import java.nio.file.Path;
 import java.time.Instant;
 
-/** A backup that ends with the entry {@code last}, and that was complete at {@code date}. */
+/// A backup that ends with the entry `last`, and that was complete at `date`.
 public record ArchivedBackup(
     Path file, EntryId last, Instant date, int featureLevel, int applicationLevel) {}

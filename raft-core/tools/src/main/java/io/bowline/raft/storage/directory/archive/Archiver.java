@@ -25,28 +25,24 @@ import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Stores one group's applied entries and backups, and prunes old ones.
- *
- * <p>The archiver has no thread, clock or connection. Its driver repeats these steps, and passes
- * its own wall clock in milliseconds since 1970:
- *
- * <ol>
- *   <li>Ask a member for the entries from {@link #nextIndex}, and {@link #append} the reply. If no
- *       member has them, call {@link #skipGap}. After a start, an error or a change of member,
- *       first pass the entry at {@link #comparisonIndex} to {@link #compareHistory}.
- *   <li>If {@link #isBackupDue}, write a backup to {@link #beginBackup}.
- *   <li>Call {@link #checkFiles} and {@link #prune} about once a minute.
- * </ol>
- *
- * <p>Every step may be retried after an exception. Thread-safe: steps 2 and 3 read whole backups
- * without holding this object's lock, so that step 1 can continue on another thread.
- */
+/// Stores one group's applied entries and backups, and prunes old ones.
+///
+/// The archiver has no thread, clock or connection. Its driver repeats these steps, and passes its
+/// own wall clock in milliseconds since 1970:
+///
+/// 1. Ask a member for the entries from [#nextIndex], and [#append] the reply. If no member has
+///    them, call [#skipGap]. After a start, an error or a change of member, first pass the entry at
+///    [#comparisonIndex] to [#compareHistory].
+/// 2. If [#isBackupDue], write a backup to [#beginBackup].
+/// 3. Call [#checkFiles] and [#prune] about once a minute.
+///
+/// Every step may be retried after an exception. Thread-safe: steps 2 and 3 read whole backups
+/// without holding this object's lock, so that step 1 can continue on another thread.
 public final class Archiver implements Closeable {
   private static final GuardedLogger LOG = GuardedLogger.of(Archiver.class);
   private static final String TEMP = "backup.tmp";
 
-  /** After a longer interval between two replies, the entries' dates are estimated. */
+  /// After a longer interval between two replies, the entries' dates are estimated.
   private static final long MAX_RECORD_INTERVAL_MILLIS = 1_000;
 
   private static final long MAX_DATING_SKEW_MILLIS = 2_000;
@@ -64,30 +60,28 @@ public final class Archiver implements Closeable {
   private long idleRecordMillis;
   private boolean hasWarnedOfClock;
 
-  /** The folder that was open last, which may have been moved away or lost since. */
+  /// The folder that was open last, which may have been moved away or lost since.
   private @Nullable LockedFolder previousFolder;
 
-  /** The node's clock in the last reply. */
+  /// The node's clock in the last reply.
   private long nodeClock;
 
-  /** How far that clock was ahead of the driver's, in the last record. */
+  /// How far that clock was ahead of the driver's, in the last record.
   private long skew;
 
-  /** Whether the driver's clock dates the entries, because the node's clock has jumped. */
+  /// Whether the driver's clock dates the entries, because the node's clock has jumped.
   private boolean distrustsNodeClock;
 
-  /** The amount to add to the driver's clock to get a date that is comparable with the records. */
+  /// The amount to add to the driver's clock to get a date that is comparable with the records.
   private long clockOffset;
 
   private boolean backupRunning;
   private long lastAttempt;
   private long backoffMillis;
 
-  /**
-   * Creates an archiver, which does no I/O before the first reply.
-   *
-   * @param directory holds one folder for each group and bootstrap ID
-   */
+  /// Creates an archiver, which does no I/O before the first reply.
+  ///
+  /// @param directory holds one folder for each group and bootstrap ID
   public Archiver(Disk disk, Path directory, String cluster, GroupId group, ArchivePolicy policy) {
     this.disk = disk;
     this.directory = directory;
@@ -96,7 +90,7 @@ public final class Archiver implements Closeable {
     this.policy = policy;
   }
 
-  /** Records that a folder's group is destroyed. Fails if an archiver has the folder open. */
+  /// Records that a folder's group is destroyed. Fails if an archiver has the folder open.
   public static void recordDestruction(Archive folder) throws IOException {
     Disk disk = folder.files().disk();
     try (var _ = lock(disk, folder.folder(), folder.group())) {
@@ -112,36 +106,34 @@ public final class Archiver implements Closeable {
     return disk.lock(folder.resolve("LOCK"), "the archiver of group '" + group + "'");
   }
 
-  /** Stores only one reply without entries per interval, because each costs an fsync. */
+  /// Stores only one reply without entries per interval, because each costs an fsync.
   public synchronized void setIdleRecordInterval(Duration interval) {
     idleRecordMillis = interval.toMillis();
   }
 
-  /** Describes the open folder's retention and schedule, or returns "" if none is open. */
+  /// Describes the open folder's retention and schedule, or returns "" if none is open.
   public synchronized String describePolicy() {
     return open == null
         ? ""
         : "folder " + open.files.path() + ": " + policy.describe(open.manifest.keep());
   }
 
-  /** Returns the date of the last fsynced record, or 0 if it cannot be restored. */
+  /// Returns the date of the last fsynced record, or 0 if it cannot be restored.
   public synchronized long restorableUntil() {
     ArchiveSegment tail = open == null || !open.isEndRestorable() ? null : open.segments.tail();
     return tail == null ? 0 : tail.until();
   }
 
-  /** Returns the index of the entry that identifies the archived history, or 0 if there is none. */
+  /// Returns the index of the entry that identifies the archived history, or 0 if there is none.
   public synchronized long comparisonIndex() throws IOException {
     closeFolderIfMoved();
     return open == null || open.lastEntry == null ? 0 : open.lastEntry.id().index();
   }
 
-  /**
-   * Compares a member's entries with the archive. After a difference, the archiver changes nothing
-   * in the folder, even after a restart, until a member has the archived entry again.
-   *
-   * @throws StorageException if the group has another history
-   */
+  /// Compares a member's entries with the archive. After a difference, the archiver changes nothing
+  /// in the folder, even after a restart, until a member has the archived entry again.
+  ///
+  /// @throws StorageException if the group has another history
   public synchronized void compareHistory(EntryBatch entries) throws IOException {
     if (open == null) {
       return;
@@ -162,32 +154,30 @@ public final class Archiver implements Closeable {
     }
   }
 
-  /** Returns the bootstrap ID to send with a request, or null if no folder is open. */
+  /// Returns the bootstrap ID to send with a request, or null if no folder is open.
   public synchronized @Nullable FoundingId bootstrapId() {
     return open == null ? null : open.files.bootstrapId();
   }
 
-  /** Returns the first index to request, or {@link Long#MAX_VALUE} to begin at the present. */
+  /// Returns the first index to request, or [Long#MAX_VALUE] to begin at the present.
   public synchronized long nextIndex() {
     ArchiveSegment tail = open == null || open.skipsGap ? null : open.segments.tail();
     return tail == null ? Long.MAX_VALUE : tail.last() + 1;
   }
 
-  /** Gives up the entries from {@link #nextIndex}, and continues from the next reply's index. */
+  /// Gives up the entries from [#nextIndex], and continues from the next reply's index.
   public synchronized void skipGap() {
     if (open != null) {
       open.skipsGap = true;
     }
   }
 
-  /**
-   * Writes and fsyncs a member's reply. If it has another bootstrap ID than the last one, the
-   * archiver first moves to that ID's folder.
-   *
-   * @return false if the reply does not continue the archive, and was therefore ignored
-   * @throws IOException if the disk fails or is full, another archiver has locked the folder, or
-   *     the group has another history
-   */
+  /// Writes and fsyncs a member's reply. If it has another bootstrap ID than the last one, the
+  /// archiver first moves to that ID's folder.
+  ///
+  /// @return false if the reply does not continue the archive, and was therefore ignored
+  /// @throws IOException if the disk fails or is full, another archiver has locked the folder, or
+  ///   the group has another history
   public synchronized boolean append(Committed<AppliedEntries> reply, long now) throws IOException {
     nodeClock = reply.reply().clockMillis();
     LockedFolder folder = openFolder(reply.founding(), now);
@@ -273,11 +263,9 @@ public final class Archiver implements Closeable {
     return new ArchiveRecord(reply.founding(), dated, last, until, featureLevel, applicationLevel);
   }
 
-  /**
-   * Returns the node's clock, unless a jump has made the driver's more plausible. The choice lasts
-   * until the next jump. In doubt the later clock wins, because a date that is too early would let
-   * a restore include later writes.
-   */
+  /// Returns the node's clock, unless a jump has made the driver's more plausible. The choice lasts
+  /// until the next jump. In doubt the later clock wins, because a date that is too early would let
+  /// a restore include later writes.
   private long chooseClock(LockedFolder folder, long now) {
     boolean jumped = Math.abs(nodeClock - now - skew) > MAX_DATING_SKEW_MILLIS;
     skew = nodeClock - now;
@@ -350,9 +338,7 @@ public final class Archiver implements Closeable {
     return manifest;
   }
 
-  /**
-   * Returns the retention of this cluster's and group's latest folder, or null if there is none.
-   */
+  /// Returns the retention of this cluster's and group's latest folder, or null if there is none.
   private @Nullable Duration inheritedKeep() throws IOException {
     FolderManifest latest = previousFolder == null ? null : previousFolder.manifest;
     for (ArchiveFolder other : Archive.folders(disk, directory, group)) {
@@ -366,12 +352,10 @@ public final class Archiver implements Closeable {
     return latest == null ? null : latest.keep();
   }
 
-  /**
-   * Checks that the newest backup and the sealed segments after it exist, with their full lengths.
-   * After a loss, a backup is due, and {@link #restorableUntil} is 0 until one is published.
-   *
-   * @return false if this call has found a loss
-   */
+  /// Checks that the newest backup and the sealed segments after it exist, with their full lengths.
+  /// After a loss, a backup is due, and [#restorableUntil] is 0 until one is published.
+  ///
+  /// @return false if this call has found a loss
   public synchronized boolean checkFiles() throws IOException {
     ArchivedBackup backup = open == null ? null : open.newestBackup;
     if (open == null || backup == null || !open.isEndRestorable() || open.hasFilesFrom(backup)) {
@@ -381,7 +365,7 @@ public final class Archiver implements Closeable {
     return false;
   }
 
-  /** Returns whether to take a backup now. Attempts back off, because each compacts the log. */
+  /// Returns whether to take a backup now. Attempts back off, because each compacts the log.
   public synchronized boolean isBackupDue(long now) throws IOException {
     if (open == null || !open.caughtUp || backupRunning) {
       return false;
@@ -402,7 +386,7 @@ public final class Archiver implements Closeable {
     return Duration.ofMillis(now + clockOffset - backup.date().toEpochMilli());
   }
 
-  /** Creates the file for a backup. The caller must close the result before it begins another. */
+  /// Creates the file for a backup. The caller must close the result before it begins another.
   public synchronized PendingBackup beginBackup(long now) throws IOException {
     lastAttempt = now;
     backoffMillis = Math.clamp(2 * backoffMillis, 1_000, MAX_BACKOFF_MILLIS);
@@ -415,7 +399,7 @@ public final class Archiver implements Closeable {
     return backup;
   }
 
-  /** A backup that is being written. Readers see it only after {@link #publish}. */
+  /// A backup that is being written. Readers see it only after [#publish].
   public final class PendingBackup extends OutputStream {
     private final LockedFolder folder;
     private final Path temp;
@@ -443,7 +427,7 @@ public final class Archiver implements Closeable {
       position += length;
     }
 
-    /** Fsyncs and verifies the backup, and then adds it to the archive. */
+    /// Fsyncs and verifies the backup, and then adds it to the archive.
     public ArchivedBackup publish(long now) throws IOException {
       file.force();
       SnapshotMeta meta = folder.files.verifyBackup(temp);
@@ -469,7 +453,7 @@ public final class Archiver implements Closeable {
       }
     }
 
-    /** Deletes the backup unless it has been published. */
+    /// Deletes the backup unless it has been published.
     @Override
     public void close() throws IOException {
       synchronized (Archiver.this) {
@@ -483,13 +467,11 @@ public final class Archiver implements Closeable {
     }
   }
 
-  /**
-   * Deletes the files that precede the newest backup that is older than the retention. Does nothing
-   * unless a member has recently confirmed the driver's clock.
-   *
-   * @return the number of files deleted
-   * @throws IOException if that backup is corrupt; nothing is deleted then
-   */
+  /// Deletes the files that precede the newest backup that is older than the retention. Does
+  /// nothing unless a member has recently confirmed the driver's clock.
+  ///
+  /// @return the number of files deleted
+  /// @throws IOException if that backup is corrupt; nothing is deleted then
   public int prune(long now) throws IOException {
     LockedFolder folder;
     Duration keep;
@@ -569,7 +551,7 @@ public final class Archiver implements Closeable {
     }
   }
 
-  /** Releases the folder's lock. Everything that was appended is already durable. */
+  /// Releases the folder's lock. Everything that was appended is already durable.
   @Override
   public synchronized void close() throws IOException {
     closed = true;

@@ -5,17 +5,15 @@ import io.bowline.raft.disk.internal.WholeFile;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/**
- * A request for a backup, which another process leaves in a folder as an empty file.
- *
- * <p>The archiver renames the file when it begins a backup, and deletes it after publishing one. A
- * request therefore survives failures, and is never answered by a backup that began before it.
- */
+/// A request for a backup, which another process leaves in a folder as an empty file.
+///
+/// The archiver renames the file when it begins a backup, and deletes it after publishing one. A
+/// request therefore survives failures, and is never answered by a backup that began before it.
 public record BackupRequest(Disk disk, Path folder) {
   private static final String WAITING = "backup.requested";
   private static final String STARTED = "backup.started";
 
-  /** Leaves a request, unless one is waiting already. */
+  /// Leaves a request, unless one is waiting already.
   public void submit() throws IOException {
     if (!disk.exists(folder.resolve(WAITING))) {
       disk.create(folder.resolve(WAITING)).close();
@@ -23,7 +21,7 @@ public record BackupRequest(Disk disk, Path folder) {
     }
   }
 
-  /** Also returns true if the folder is gone, because a request may have gone with it. */
+  /// Also returns true if the folder is gone, because a request may have gone with it.
   public boolean isPending() throws IOException {
     return disk.exists(folder.resolve(WAITING))
         || disk.exists(folder.resolve(STARTED))

@@ -4,10 +4,8 @@ import io.bowline.raft.model.EntryId;
 import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.protocol.SnapshotMeta;
 
-/**
- * Identifies an entry across histories. A group whose volumes were rolled back repeats indexes and
- * terms, but not the leader's timestamps, which are in nanoseconds.
- */
+/// Identifies an entry across histories. A group whose volumes were rolled back repeats indexes and
+/// terms, but not the leader's timestamps, which are in nanoseconds.
 record EntryStamp(EntryId id, long time) {
   static EntryStamp of(SnapshotMeta backup) {
     return new EntryStamp(backup.last(), backup.replicatedTime());
@@ -17,7 +15,7 @@ record EntryStamp(EntryId id, long time) {
     return new EntryStamp(entries.last(), entries.lastTime());
   }
 
-  /** Returns whether one log cannot hold both this entry and the given ones. */
+  /// Returns whether one log cannot hold both this entry and the given ones.
   boolean conflictsWith(EntryBatch entries) {
     if (entries.isEmpty() || entries.lastIndex() < id.index()) {
       return false;

@@ -20,19 +20,16 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The facts about a folder that its backups and segments do not show, or would no longer show after
- * the loss of a file. Dates are in milliseconds since 1970.
- *
- * @param keep how far back a restore must be possible
- * @param backupEvery the schedule of the latest archiver. Only the check reads it
- * @param created the date at which the folder began
- * @param windowStart no earlier date is promised, whatever {@code keep} is; 0 before the first
- *     backup
- * @param firstTerm the term of the first backup, even if that is pruned; 0 before the first backup
- * @param lastSegment the number of the last segment that has a record
- * @param backups the last index of each recent backup, in ascending order, even if it is pruned
- */
+/// The facts about a folder that its backups and segments do not show, or would no longer show
+/// after the loss of a file. Dates are in milliseconds since 1970.
+///
+/// @param keep how far back a restore must be possible
+/// @param backupEvery the schedule of the latest archiver. Only the check reads it
+/// @param created the date at which the folder began
+/// @param windowStart no earlier date is promised, whatever `keep` is; 0 before the first backup
+/// @param firstTerm the term of the first backup, even if that is pruned; 0 before the first backup
+/// @param lastSegment the number of the last segment that has a record
+/// @param backups the last index of each recent backup, in ascending order, even if it is pruned
 record FolderManifest(
     String cluster,
     Duration keep,
@@ -48,13 +45,13 @@ record FolderManifest(
   private static final String CHECKSUM = "checksum=";
   private static final int MAX_BYTES = 4096;
 
-  /** Keeps the file below {@link #MAX_BYTES}. */
+  /// Keeps the file below [#MAX_BYTES].
   private static final int MAX_BACKUPS = 150;
 
-  /** How the folder relates to the live group. Each state ends if the archived history returns. */
+  /// How the folder relates to the live group. Each state ends if the archived history returns.
   enum State {
     FOLLOWING,
-    /** The group has the folder's bootstrap ID, but other entries. */
+    /// The group has the folder's bootstrap ID, but other entries.
     DIVERGED,
     DESTROYED
   }
@@ -69,7 +66,7 @@ record FolderManifest(
         cluster, keep, backupEvery, created, windowStart, firstTerm, number, backups, state);
   }
 
-  /** Records a backup, which starts the window unless an earlier one has started it. */
+  /// Records a backup, which starts the window unless an earlier one has started it.
   FolderManifest withBackup(ArchivedBackup backup) {
     TreeSet<Long> indexes = new TreeSet<>(backups);
     indexes.add(backup.last().index());
@@ -90,7 +87,7 @@ record FolderManifest(
         cluster, newKeep, newBackupEvery, created, start, firstTerm, lastSegment, backups, state);
   }
 
-  /** Replaces the folder's manifest atomically. The caller holds the folder's lock. */
+  /// Replaces the folder's manifest atomically. The caller holds the folder's lock.
   void write(Disk disk, Path folder) throws IOException {
     String body =
         String.join(
@@ -117,7 +114,7 @@ record FolderManifest(
     return body + CHECKSUM + crc.getValue() + "\n";
   }
 
-  /** Returns null if the file is missing or corrupt, because a restore can do without it. */
+  /// Returns null if the file is missing or corrupt, because a restore can do without it.
   static @Nullable FolderManifest read(Disk disk, Path folder) throws IOException {
     Path file = folder.resolve(NAME);
     if (!disk.exists(file)) {

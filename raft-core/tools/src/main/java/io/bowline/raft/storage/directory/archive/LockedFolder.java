@@ -8,19 +8,19 @@ import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import org.jspecify.annotations.Nullable;
 
-/** The folder that an archiver writes, and its position in it. Guarded by the archiver. */
+/// The folder that an archiver writes, and its position in it. Guarded by the archiver.
 final class LockedFolder {
   final ArchiveFolder files;
   final Closeable lock;
   final SegmentWriter segments;
   final BackupRequest request;
 
-  /** Applies even before it is stored, so that a shorter retention can free a full disk. */
+  /// Applies even before it is stored, so that a shorter retention can free a full disk.
   FolderManifest manifest;
 
   private @Nullable FolderManifest storedManifest;
 
-  /** The highest entry of the segments and backups, or null if none is readable. */
+  /// The highest entry of the segments and backups, or null if none is readable.
   @Nullable EntryStamp lastEntry;
 
   @Nullable ArchivedBackup newestBackup;
@@ -29,15 +29,11 @@ final class LockedFolder {
   int applicationLevel;
   boolean skipsGap;
 
-  /**
-   * The date up to which no entry is missing. It is after the last record while the group idles.
-   */
+  /// The date up to which no entry is missing. It is after the last record while the group idles.
   long completeUntil;
 
-  /**
-   * Whether the last write succeeded, and reached the member's applied index. A backup must wait
-   * for that, because it lets the member compact entries that the archive may still lack.
-   */
+  /// Whether the last write succeeded, and reached the member's applied index. A backup must wait
+  /// for that, because it lets the member compact entries that the archive may still lack.
   boolean caughtUp;
 
   LockedFolder(ArchiveFolder files, Closeable lock, GroupId group, FolderManifest manifest)
@@ -76,7 +72,7 @@ final class LockedFolder {
     }
   }
 
-  /** Returns whether the newest backup and the entries after it reach the last record. */
+  /// Returns whether the newest backup and the entries after it reach the last record.
   boolean isEndRestorable() {
     return newestBackup != null && newestBackup.last().index() >= segments.continuousAfter();
   }
@@ -91,7 +87,7 @@ final class LockedFolder {
     }
   }
 
-  /** After a raise, a restore must not need the handlers of the old level. */
+  /// After a raise, a restore must not need the handlers of the old level.
   boolean hasSufficientBackup() {
     return newestBackup != null
         && isEndRestorable()
@@ -103,7 +99,7 @@ final class LockedFolder {
     return manifest.state() == FolderManifest.State.DIVERGED;
   }
 
-  /** Writes the manifest if it has changed, or if its file is lost. */
+  /// Writes the manifest if it has changed, or if its file is lost.
   void storeManifest() throws IOException {
     if (!manifest.equals(storedManifest)
         || !files.disk().exists(files.path().resolve(FolderManifest.NAME))) {

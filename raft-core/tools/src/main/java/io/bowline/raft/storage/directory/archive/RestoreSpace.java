@@ -5,12 +5,12 @@ import io.bowline.raft.disk.StorageException;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** Computes the disk space for restoring a backup and the entries up to {@code lastIndex}. */
+/// Computes the disk space for restoring a backup and the entries up to `lastIndex`.
 public record RestoreSpace(Archive archive, ArchivedBackup backup, long lastIndex) {
-  /** Covers the log's preallocation and padding. */
+  /// Covers the log's preallocation and padding.
   private static final long MARGIN_BYTES = 64 << 20;
 
-  /** Returns the space for the restore, and for a database to which every entry adds rows. */
+  /// Returns the space for the restore, and for a database to which every entry adds rows.
   public long recommendedBytes() throws IOException {
     return bytesWithoutNewRows() + segmentBytes();
   }
@@ -23,17 +23,15 @@ public record RestoreSpace(Archive archive, ArchivedBackup backup, long lastInde
     return archive.segmentBytes(backup.last().index() + 1, lastIndex);
   }
 
-  /**
-   * Returns whether the volume has {@link #recommendedBytes} free.
-   *
-   * @throws StorageException if it is too small even for a database of the backup's size
-   */
+  /// Returns whether the volume has [#recommendedBytes] free.
+  ///
+  /// @throws StorageException if it is too small even for a database of the backup's size
   public boolean checkRecommended(Disk disk, Path directory) throws IOException {
     require(bytesWithoutNewRows(), disk, directory);
     return freeBytes(disk, directory) >= recommendedBytes();
   }
 
-  /** Throws a {@link StorageException} only if the restore is certain to fill the volume. */
+  /// Throws a [StorageException] only if the restore is certain to fill the volume.
   public void requireMinimum(Disk disk, Path directory) throws IOException {
     if (freeBytes(disk, directory) < bytesWithoutNewRows()) {
       // The backup's temporary copy is deleted before the entries are written.
@@ -42,7 +40,7 @@ public record RestoreSpace(Archive archive, ArchivedBackup backup, long lastInde
     }
   }
 
-  /** Reads the entries to restore, and returns their size. Throws if one is corrupt. */
+  /// Reads the entries to restore, and returns their size. Throws if one is corrupt.
   public long readEntryBytes() throws IOException {
     long bytes = 0;
     Archive.Cursor cursor = archive.read(backup.last().index() + 1, lastIndex);

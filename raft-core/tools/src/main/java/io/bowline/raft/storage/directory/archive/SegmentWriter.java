@@ -11,32 +11,30 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Appends records to the segments of a folder whose lock the caller holds. Not thread-safe.
- *
- * <p>A segment is sealed by renaming it, which needs no free space. The new name gives the length
- * of its fsynced records, which cuts off a torn write. Nothing is ever appended to a file after a
- * crash or an error.
- */
+/// Appends records to the segments of a folder whose lock the caller holds. Not thread-safe.
+///
+/// A segment is sealed by renaming it, which needs no free space. The new name gives the length of
+/// its fsynced records, which cuts off a torn write. Nothing is ever appended to a file after a
+/// crash or an error.
 final class SegmentWriter {
   private static final GuardedLogger LOG = GuardedLogger.of(SegmentWriter.class);
 
   private final ArchiveFolder folder;
   private final Disk disk;
 
-  /** The fsynced part of the last segment, or null in an empty folder. */
+  /// The fsynced part of the last segment, or null in an empty folder.
   private @Nullable ArchiveSegment tail;
 
-  /** Whether the file of {@link #tail} has not been sealed yet. */
+  /// Whether the file of [#tail] has not been sealed yet.
   private boolean tailIsOpen;
 
-  /** Whether the last write failed, so that the bytes after {@link #tail} are unknown. */
+  /// Whether the last write failed, so that the bytes after [#tail] are unknown.
   private boolean failed;
 
-  /** The index after which the archived entries have no gap. */
+  /// The index after which the archived entries have no gap.
   private long continuousAfter;
 
-  /** Seals any segment that an earlier archiver left open, and continues after the last record. */
+  /// Seals any segment that an earlier archiver left open, and continues after the last record.
   SegmentWriter(ArchiveFolder folder) throws IOException {
     this.folder = folder;
     this.disk = folder.disk();
@@ -77,7 +75,7 @@ final class SegmentWriter {
     return continuousAfter;
   }
 
-  /** Returns whether files of full length still hold every sealed entry after the index. */
+  /// Returns whether files of full length still hold every sealed entry after the index.
   boolean hasSealedEntriesAfter(long index) throws IOException {
     long reached = index;
     for (ArchiveSegment segment : folder.sealedSegments()) {
@@ -90,16 +88,14 @@ final class SegmentWriter {
     return tail == null || reached >= (tailIsOpen ? tail.after() : tail.last());
   }
 
-  /** Reads the last intact record of a folder that has just been opened. */
+  /// Reads the last intact record of a folder that has just been opened.
   @Nullable ArchiveRecord readLastRecord() throws IOException {
     List<ArchiveRecord> records = tail == null ? List.of() : folder.readSealed(tail).records();
     return records.isEmpty() ? null : records.getLast();
   }
 
-  /**
-   * Writes and fsyncs a record, and returns its segment's number. After an exception the record is
-   * not part of {@link #tail}.
-   */
+  /// Writes and fsyncs a record, and returns its segment's number. After an exception the record is
+  /// not part of [#tail].
   long append(ArchiveRecord record) throws IOException {
     ArchiveSegment segment = tail;
     boolean fits =

@@ -1,8 +1,6 @@
-/**
- * Continuous backup: an {@link io.bowline.raft.storage.directory.archive.Archiver} stores a group's
- * backups and applied entries, and an {@link io.bowline.raft.storage.directory.archive.Archive}
- * finds those that restore a given moment. docs/design/formats.md describes the files.
- */
+/// Continuous backup: an [io.bowline.raft.storage.directory.archive.Archiver] stores a group's
+/// backups and applied entries, and an [io.bowline.raft.storage.directory.archive.Archive] finds
+/// those that restore a given moment. docs/design/formats.md describes the files.
 @NullMarked
 package io.bowline.raft.storage.directory.archive;
 

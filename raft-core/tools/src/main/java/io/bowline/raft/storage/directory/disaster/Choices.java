@@ -12,18 +12,16 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The decisions that no file can make.
- *
- * @param groups the groups to plan for; empty for all
- * @param lost the nodes whose files are gone for good
- * @param acceptedLosses the groups that may continue without a source that may be ahead
- * @param bootstrapIds the history to use, for each group that has several
- * @param minTerm the new groups lead only in higher terms than this
- * @param levels the levels of the bootstrap, for groups of which no file records them
- * @param from the node whose files alone the new groups continue, or null to take the best
- * @param stopBefore the first entry to drop, because it halts every replica, or null
- */
+/// The decisions that no file can make.
+///
+/// @param groups the groups to plan for; empty for all
+/// @param lost the nodes whose files are gone for good
+/// @param acceptedLosses the groups that may continue without a source that may be ahead
+/// @param bootstrapIds the history to use, for each group that has several
+/// @param minTerm the new groups lead only in higher terms than this
+/// @param levels the levels of the bootstrap, for groups of which no file records them
+/// @param from the node whose files alone the new groups continue, or null to take the best
+/// @param stopBefore the first entry to drop, because it halts every replica, or null
 public record Choices(
     Set<GroupId> groups,
     Set<NodeId> lost,
@@ -34,9 +32,9 @@ public record Choices(
     @Nullable NodeId from,
     @Nullable EntryId stopBefore) {
 
-  /** The levels of one group, or of all other groups if {@code group} is null. */
+  /// The levels of one group, or of all other groups if `group` is null.
   public record Levels(@Nullable GroupId group, int feature, int application) {
-    /** Parses {@code [GROUP=]FEATURE,APPLICATION}. */
+    /// Parses `[GROUP=]FEATURE,APPLICATION`.
     public static Levels parse(String text) {
       if (!text.matches("([^=]+=)?\\d{1,9},\\d{1,9}")) {
         throw new IllegalArgumentException(
@@ -60,7 +58,7 @@ public record Choices(
     }
   }
 
-  /** Throws {@link IllegalArgumentException} if the term, a level or the entry is out of range. */
+  /// Throws [IllegalArgumentException] if the term, a level or the entry is out of range.
   public Choices {
     Problems problems = new Problems("the plan");
     problems.unless(MinTerm.isValid(minTerm), "%s", MinTerm.describeInvalid(minTerm));
@@ -72,7 +70,7 @@ public record Choices(
     problems.throwIfAny();
   }
 
-  /** Returns whether the selected groups are replaced even if they have a quorum. */
+  /// Returns whether the selected groups are replaced even if they have a quorum.
   boolean forcesReplacement() {
     return from != null || stopBefore != null;
   }

@@ -18,14 +18,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/**
- * Chooses how each group continues after a disaster. It is a pure function of the reports and the
- * operator's choices, so every host computes the same plan. The rules are in
- * docs/design/disaster.md.
- *
- * <p>This class checks that the reports belong together and are complete (rules 1 and 3). {@link
- * History} chooses each group's bootstrap ID, and {@link GroupPlanner} decides the rest.
- */
+/// Chooses how each group continues after a disaster. It is a pure function of the reports and the
+/// operator's choices, so every host computes the same plan. The rules are in
+/// docs/design/disaster.md.
+///
+/// This class checks that the reports belong together and are complete (rules 1 and 3). [History]
+/// chooses each group's bootstrap ID, and [GroupPlanner] decides the rest.
 public final class DisasterPlanner {
   private final List<Report> reports;
   private final Choices choices;
@@ -53,7 +51,7 @@ public final class DisasterPlanner {
     groups.replaceAll((_, sources) -> withoutSharedDatabases(sources));
   }
 
-  /** Returns the plan, which does not depend on the order of the reports. */
+  /// Returns the plan, which does not depend on the order of the reports.
   public static Plan plan(List<Report> reports, Choices choices) {
     DisasterPlanner planner = new DisasterPlanner(reports, choices);
     List<Decision> decisions = planner.decide();
@@ -67,7 +65,7 @@ public final class DisasterPlanner {
         findings.refusals());
   }
 
-  /** Two directories of a node can report one database. It belongs with the group's log. */
+  /// Two directories of a node can report one database. It belongs with the group's log.
   private static List<Source> withoutSharedDatabases(List<Source> sources) {
     Set<Directory> withLog =
         sources.stream()
@@ -134,7 +132,7 @@ public final class DisasterPlanner {
     }
   }
 
-  /** A backup or a database has only the name that the operator, or its path, has given it. */
+  /// A backup or a database has only the name that the operator, or its path, has given it.
   private void checkGroupNames() {
     Map<FoundingId, Source> owners = new LinkedHashMap<>();
     List<Source> all =
@@ -155,7 +153,7 @@ public final class DisasterPlanner {
     }
   }
 
-  /** A mistyped name must not pass for a choice. */
+  /// A mistyped name must not pass for a choice.
   private void checkChoices() {
     for (NodeId node : directories().map(Directory::node).distinct().toList()) {
       if (choices.lost().contains(node)) {
@@ -182,7 +180,7 @@ public final class DisasterPlanner {
     }
   }
 
-  /** A member without a report may hold later writes, or still run the group (rule 3). */
+  /// A member without a report may hold later writes, or still run the group (rule 3).
   private void requireAllMembers(List<History> histories) {
     Map<NodeId, GroupId> missing = new TreeMap<>();
     for (History history : histories) {

@@ -11,20 +11,18 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Decides whether a plan may drop an entry and all later ones, and whether that loses an
- * acknowledged command (disaster.md rule 13).
- *
- * <p>A command is acknowledged only after a replica has applied it. So nothing is lost if every
- * replica that was a member at or after the entry either has an {@code UnappliedMarker} from its
- * latest start, or has a log that ends earlier and did not lead the entry's term. A leader's log
- * proves nothing, because a leader applies its own entries before it has stored them (durability.md
- * rule O5). Without a proof, the operator must accept the loss.
- *
- * @param first the first entry to drop
- */
+/// Decides whether a plan may drop an entry and all later ones, and whether that loses an
+/// acknowledged command (disaster.md rule 13).
+///
+/// A command is acknowledged only after a replica has applied it. So nothing is lost if every
+/// replica that was a member at or after the entry either has an `UnappliedMarker` from its latest
+/// start, or has a log that ends earlier and did not lead the entry's term. A leader's log proves
+/// nothing, because a leader applies its own entries before it has stored them (durability.md rule
+/// O5). Without a proof, the operator must accept the loss.
+///
+/// @param first the first entry to drop
 record DroppedTail(History history, Startup startup, Findings findings, EntryId first) {
-  /** Returns false, after a refusal, if no log has the entry or a replica has applied it. */
+  /// Returns false, after a refusal, if no log has the entry or a replica has applied it.
   boolean checkDroppable() {
     String cannot = history.group() + " cannot stop before " + first + ", because ";
     Source applied = history.sources().stream().filter(this::hasApplied).findFirst().orElse(null);
@@ -46,7 +44,7 @@ record DroppedTail(History history, Startup startup, Findings findings, EntryId 
     return true;
   }
 
-  /** An archive proves nothing, because it also holds entries that were only committed. */
+  /// An archive proves nothing, because it also holds entries that were only committed.
   private boolean hasApplied(Source source) {
     Evidence log = source.evidence();
     return switch (source.kind()) {
@@ -60,7 +58,7 @@ record DroppedTail(History history, Startup startup, Findings findings, EntryId 
     return source.entries().contains(first);
   }
 
-  /** A report of version 1 does not show whether the log's snapshots include the entry. */
+  /// A report of version 1 does not show whether the log's snapshots include the entry.
   boolean allows(Recipe recipe) {
     return isIn(recipe.end())
         && recipe.end().evidence() != null
@@ -71,12 +69,10 @@ record DroppedTail(History history, Startup startup, Findings findings, EntryId 
     return log.entries().before(first);
   }
 
-  /**
-   * Asks the operator unless the proof holds, and returns the group's verdict.
-   *
-   * @param log the log that is kept
-   * @param whole the verdict if no entry were dropped
-   */
+  /// Asks the operator unless the proof holds, and returns the group's verdict.
+  ///
+  /// @param log the log that is kept
+  /// @param whole the verdict if no entry were dropped
   LossVerdict judge(Source log, LossVerdict whole) {
     List<MembershipAt> dropped =
         history
@@ -116,11 +112,9 @@ record DroppedTail(History history, Startup startup, Findings findings, EntryId 
         : new LossVerdict(history.group(), LossVerdict.Kind.MAY_LOSE, detail);
   }
 
-  /**
-   * Refuses an entry that comes after the halt. Call only if the proof holds, because a member that
-   * halted at the entry then has a marker at exactly its index. One lower marker proves nothing,
-   * because its replica may only have missed a commit.
-   */
+  /// Refuses an entry that comes after the halt. Call only if the proof holds, because a member
+  /// that halted at the entry then has a marker at exactly its index. One lower marker proves
+  /// nothing, because its replica may only have missed a commit.
   private void checkReached() {
     history
         .logs()

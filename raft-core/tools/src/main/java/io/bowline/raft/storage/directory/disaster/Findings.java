@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** Collects the verdicts, warnings and refusals of one plan. */
+/// Collects the verdicts, warnings and refusals of one plan.
 final class Findings {
   private final Set<GroupId> acceptedLosses;
   private final List<LossVerdict> verdicts = new ArrayList<>();
@@ -28,10 +28,8 @@ final class Findings {
     refusals.add(text);
   }
 
-  /**
-   * Refuses a loss that the operator may be able to prevent, unless they have accepted it. The
-   * group's verdict then names it.
-   */
+  /// Refuses a loss that the operator may be able to prevent, unless they have accepted it. The
+  /// group's verdict then names it.
   void askAbout(GroupId group, String loss, String remedy) {
     if (!acceptedLosses.contains(group)) {
       refuse("%s %s. %s. Otherwise add --accept-loss %1$s".formatted(group, loss, remedy));

@@ -23,22 +23,18 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Decides how one group continues, once its history is chosen and all its members are accounted
- * for. The rules are in docs/design/disaster.md.
- *
- * <ol>
- *   <li>Rank the sources (rule 4).
- *   <li>Leave the group alone if it can elect a leader, and loses no committed entry (rule 5).
- *   <li>Otherwise take the recipe with the best last entry (rule 6), among those that the
- *       operator's choice of a replica or of an entry to drop allows (rules 12 and 13).
- *   <li>Skip a group that may have gone on elsewhere, or was destroyed (rule 7).
- *   <li>Let {@link LossCheck} compare the recipe with everything that the files show (rule 8).
- *   <li>Let {@link VerdictCheck} say what becomes of the acknowledged writes (rule 11).
- * </ol>
- */
+/// Decides how one group continues, once its history is chosen and all its members are accounted
+/// for. The rules are in docs/design/disaster.md.
+///
+/// 1. Rank the sources (rule 4).
+/// 2. Leave the group alone if it can elect a leader, and loses no committed entry (rule 5).
+/// 3. Otherwise take the recipe with the best last entry (rule 6), among those that the operator's
+///    choice of a replica or of an entry to drop allows (rules 12 and 13).
+/// 4. Skip a group that may have gone on elsewhere, or was destroyed (rule 7).
+/// 5. Let [LossCheck] compare the recipe with everything that the files show (rule 8).
+/// 6. Let [VerdictCheck] say what becomes of the acknowledged writes (rule 11).
 final class GroupPlanner {
-  /** Decides among recipes that end at the same entry. */
+  /// Decides among recipes that end at the same entry.
   private static final Comparator<Recipe> SAFEST_AND_CHEAPEST_FIRST =
       comparing((Recipe recipe) -> recipe.end().is(Flag.DEPARTED))
           .thenComparing(recipe -> recipe.end().is(Flag.UNVERIFIED))
@@ -58,11 +54,9 @@ final class GroupPlanner {
   private final Findings findings;
   private final VerdictCheck verdicts;
 
-  /**
-   * Orders sources from worst to best. The last entry alone is not enough, because an entry of a
-   * later term may never have committed (Raft paper, figure 8), and damage may have shortened a
-   * log.
-   */
+  /// Orders sources from worst to best. The last entry alone is not enough, because an entry of a
+  /// later term may never have committed (Raft paper, figure 8), and damage may have shortened a
+  /// log.
   private final Comparator<Source> rank;
 
   GroupPlanner(History history, Startup startup, Choices choices, Findings findings) {
@@ -147,7 +141,7 @@ final class GroupPlanner {
         .orElse(null);
   }
 
-  /** An archive belongs to no replica, because its backups come from any member. */
+  /// An archive belongs to no replica, because its backups come from any member.
   private static boolean usesOnly(NodeId node, Recipe recipe) {
     return Stream.concat(Stream.of(recipe.end()), Stream.ofNullable(recipe.state()))
         .allMatch(one -> one.node().equals(node) && one.kind() != Kind.ARCHIVE);
@@ -193,7 +187,7 @@ final class GroupPlanner {
         candidate.members());
   }
 
-  /** A group that is left alone keeps its stored addresses, even if its voters have moved. */
+  /// A group that is left alone keeps its stored addresses, even if its voters have moved.
   private void checkAddress(Source voter, Source best) {
     Member stored = Objects.requireNonNull(best.members()).member(voter.node());
     String address = voter.directory().address();
@@ -213,7 +207,7 @@ final class GroupPlanner {
         .toList();
   }
 
-  /** Returns whether these replicas can elect a leader, and only one with every proven entry. */
+  /// Returns whether these replicas can elect a leader, and only one with every proven entry.
   private boolean canContinue(List<Source> voters, Source furthest) {
     if (voters.isEmpty()) {
       return false;
@@ -255,7 +249,7 @@ final class GroupPlanner {
         : log.entries().continues(state.last());
   }
 
-  /** Revives a leftover only if the operator names its group, or has reported only that group. */
+  /// Revives a leftover only if the operator names its group, or has reported only that group.
   private boolean mayBeLeftover(Source end) {
     Source departed =
         history.sources().stream()
@@ -276,7 +270,7 @@ final class GroupPlanner {
     return true;
   }
 
-  /** A database records the settings only after they, or the members, have changed. */
+  /// A database records the settings only after they, or the members, have changed.
   private @Nullable GroupSettings initialSettings(Recipe recipe) {
     if (recipe.end().members() != null) {
       return null;
@@ -295,9 +289,7 @@ final class GroupPlanner {
     return initial;
   }
 
-  /**
-   * Returns the voters that could form a majority beside the new group on {@code host} (rule 9).
-   */
+  /// Returns the voters that could form a majority beside the new group on `host` (rule 9).
   private Set<NodeId> oldVoters(NodeId host) {
     Set<NodeId> able = new TreeSet<>(history.members());
     able.retainAll(choices.lost());
@@ -316,11 +308,9 @@ final class GroupPlanner {
         .collect(toCollection(TreeSet::new));
   }
 
-  /**
-   * Leaves a group's files as they are, except in a directory that must be salvaged (rule 10).
-   *
-   * @param all every source of the group
-   */
+  /// Leaves a group's files as they are, except in a directory that must be salvaged (rule 10).
+  ///
+  /// @param all every source of the group
   static Decision skip(List<Source> all, Startup startup, Findings findings) {
     GroupId group = all.getFirst().group();
     // A database without a log may belong to a directory that has no report.
@@ -342,7 +332,7 @@ final class GroupPlanner {
     return new Decision.Skip(group, removed);
   }
 
-  /** Returns the logs and databases that are in place, but for these logs and their databases. */
+  /// Returns the logs and databases that are in place, but for these logs and their databases.
   private static List<Source> inPlaceExcept(List<Source> logs, List<Source> sources) {
     return sources.stream()
         .filter(one -> one.isInPlace() && !logs.contains(one))

@@ -16,15 +16,13 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The sources of one group that share a bootstrap ID (disaster.md rule 2). Only their entries can
- * be compared, because a recovery or a restore reuses indexes and terms.
- *
- * @param bootstrapId null if no source has one
- * @param sources the sources of this history, and those without a bootstrap ID
- * @param all every source of the group
- * @param replacements what earlier plans have done with the group
- */
+/// The sources of one group that share a bootstrap ID (disaster.md rule 2). Only their entries can
+/// be compared, because a recovery or a restore reuses indexes and terms.
+///
+/// @param bootstrapId null if no source has one
+/// @param sources the sources of this history, and those without a bootstrap ID
+/// @param all every source of the group
+/// @param replacements what earlier plans have done with the group
 record History(
     GroupId group,
     @Nullable FoundingId bootstrapId,
@@ -32,7 +30,7 @@ record History(
     List<Source> all,
     List<Replacement> replacements) {
 
-  /** Chooses the history that served last, or refuses if the files do not show it. */
+  /// Chooses the history that served last, or refuses if the files do not show it.
   static History choose(
       List<Source> all, List<Replacement> replacements, Choices choices, Findings findings) {
     GroupId group = all.getFirst().group();
@@ -76,7 +74,7 @@ record History(
     return history;
   }
 
-  /** Returns whether only replaced groups have the entry, while a successor is in place. */
+  /// Returns whether only replaced groups have the entry, while a successor is in place.
   private static boolean isLeftBehind(EntryId entry, List<Source> all, List<Replacement> earlier) {
     List<Source> logs = all.stream().filter(one -> one.replica() != null).toList();
     List<Source> current =
@@ -89,10 +87,8 @@ record History(
         && holders.stream().noneMatch(current::contains);
   }
 
-  /**
-   * A host that an earlier plan left out may have later writes than the group that replaced its
-   * own. Both then have writes that the other lacks, and only the operator knows which matter.
-   */
+  /// A host that an earlier plan left out may have later writes than the group that replaced its
+  /// own. Both then have writes that the other lacks, and only the operator knows which matter.
   private void ignore(Source other, boolean isOperatorsChoice, Findings findings) {
     String ignores = "ignores " + other + ", of bootstrap ID " + other.bootstrapId();
     if (isOperatorsChoice || !isAheadOfItsSuccessor(other)) {
@@ -121,7 +117,7 @@ record History(
             .anyMatch(log -> !log.inherits(old) || hasKeptAWorseBranch(log, old));
   }
 
-  /** A recovery may have kept a log that is longer than the old source, but of an earlier term. */
+  /// A recovery may have kept a log that is longer than the old source, but of an earlier term.
   private static boolean hasKeptAWorseBranch(Source log, Source old) {
     EntryId last = old.last();
     return !isCompatible(log, old.entries().committed())
@@ -130,7 +126,7 @@ record History(
                 .anyMatch(end -> end.index() >= last.index() && end.term() < last.term()));
   }
 
-  /** Returns the sources of other bootstrap IDs that may have writes which this history lacks. */
+  /// Returns the sources of other bootstrap IDs that may have writes which this history lacks.
   List<Source> rivals() {
     return ignored()
         .filter(one ->
@@ -147,7 +143,7 @@ record History(
     return all.stream().filter(one -> Objects.equals(id, one.bootstrapId())).toList();
   }
 
-  /** Returns whether a group that replaced this one has run. */
+  /// Returns whether a group that replaced this one has run.
   private static boolean isOutdated(FoundingId id, List<Source> all, List<Replacement> earlier) {
     boolean wasRecovered =
         all.stream()
@@ -163,7 +159,7 @@ record History(
         || earlier.stream().anyMatch(one -> one.from().equals(id) && otherTerm > one.term());
   }
 
-  /** A state from before a recovery is part of the new history, if the recovery kept its entry. */
+  /// A state from before a recovery is part of the new history, if the recovery kept its entry.
   private static boolean isInherited(Source state, List<Source> own) {
     return state.kind() != Kind.LOG
         && own.stream().anyMatch(log -> log.inherits(state) && isCompatible(log, state.last()));
@@ -173,15 +169,13 @@ record History(
     return entry.index() > log.last().index() || log.entries().includes(entry);
   }
 
-  /** Returns the logs that belong to the history, which excludes empty and unreadable ones. */
+  /// Returns the logs that belong to the history, which excludes empty and unreadable ones.
   Stream<Source> logs() {
     return sources.stream().filter(one -> one.replica() != null);
   }
 
-  /**
-   * Returns the nodes that may hold entries of this history. A state's members count only if no log
-   * is ahead of it, because an old backup names nodes that have long gone.
-   */
+  /// Returns the nodes that may hold entries of this history. A state's members count only if no
+  /// log is ahead of it, because an old backup names nodes that have long gone.
   Set<NodeId> members() {
     long logEnd = logs().mapToLong(log -> log.last().index()).reduce(0, Math::max);
     Set<NodeId> members = new TreeSet<>();
@@ -193,7 +187,7 @@ record History(
     return members;
   }
 
-  /** Returns the membership at the source's last entry, or null if no file records it. */
+  /// Returns the membership at the source's last entry, or null if no file records it.
   @Nullable Membership membershipOf(Source source) {
     // A database records the members only after they have changed.
     return source.members() != null
@@ -205,7 +199,7 @@ record History(
             .orElse(null);
   }
 
-  /** Returns the highest index in the source that any source proves to be committed. */
+  /// Returns the highest index in the source that any source proves to be committed.
   long provenIndex(Source source) {
     return sources.stream()
         .map(one -> one.entries().committed())
@@ -214,19 +208,19 @@ record History(
         .reduce(0, Math::max);
   }
 
-  /** Returns the highest term that any group of this name is known to have reached. */
+  /// Returns the highest term that any group of this name is known to have reached.
   long highestTerm() {
     return Math.max(
         all.stream().mapToLong(Source::term).reduce(0, Math::max),
         replacements.stream().mapToLong(Replacement::term).reduce(0, Math::max));
   }
 
-  /** Returns whether an earlier plan has replaced this history. */
+  /// Returns whether an earlier plan has replaced this history.
   boolean wasReplaced() {
     return replacements.stream().anyMatch(one -> one.from().equals(bootstrapId));
   }
 
-  /** A new group that has not run shows as a log of this history, in the term of its plan. */
+  /// A new group that has not run shows as a log of this history, in the term of its plan.
   boolean successorMayHaveRun() {
     return replacements.stream()
         .filter(one -> one.from().equals(bootstrapId))

@@ -11,17 +11,15 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Compares a group's recipe with everything that the files show (disaster.md rule 8). It refuses a
- * loss that the operator may still prevent. {@link VerdictCheck} describes the loss that remains.
- */
+/// Compares a group's recipe with everything that the files show (disaster.md rule 8). It refuses a
+/// loss that the operator may still prevent. [VerdictCheck] describes the loss that remains.
 final class LossCheck {
   private final History history;
   private final GroupId group;
   private final Startup startup;
   private final Findings findings;
 
-  /** The replica that the operator has named, or null. */
+  /// The replica that the operator has named, or null.
   private final @Nullable NodeId from;
 
   LossCheck(History history, Startup startup, @Nullable NodeId from, Findings findings) {
@@ -32,12 +30,10 @@ final class LossCheck {
     this.findings = findings;
   }
 
-  /**
-   * Runs all checks.
-   *
-   * @param best null if there is no recipe
-   * @param unused the best source, if no recipe reaches it
-   */
+  /// Runs all checks.
+  ///
+  /// @param best null if there is no recipe
+  /// @param unused the best source, if no recipe reaches it
   void run(@Nullable Recipe best, @Nullable Source unused) {
     if (unused != null) {
       String result = best == null ? "is given up" : "ends at " + best.end().last();
@@ -87,7 +83,7 @@ final class LossCheck {
         .formatted(unused.entries().terms().getFirst().index(), unused.node());
   }
 
-  /** A group that was restored from a backup has another bootstrap ID than that backup. */
+  /// A group that was restored from a backup has another bootstrap ID than that backup.
   private String adviseEarlierHistory() {
     return history
         .ignored()
@@ -113,12 +109,12 @@ final class LossCheck {
     }
   }
 
-  /** Two committed entries of one history never conflict (Raft paper, section 5.4.3). */
+  /// Two committed entries of one history never conflict (Raft paper, section 5.4.3).
   private static boolean hasDiverged(EntryId committed, Entries chosen) {
     return committed.index() <= chosen.committed().index() && !chosen.includes(committed);
   }
 
-  /** A recovery commits its whole log, even a deposed leader's last entries. */
+  /// A recovery commits its whole log, even a deposed leader's last entries.
   private void checkOverwrittenEntries(Source end) {
     long last = end.last().index();
     for (Source other : history.sources()) {
@@ -138,7 +134,7 @@ final class LossCheck {
     }
   }
 
-  /** A mistyped path, or a directory without a report, would otherwise hide a source. */
+  /// A mistyped path, or a directory without a report, would otherwise hide a source.
   private void checkMissingFiles() {
     boolean hasDatabases =
         history.all().stream()

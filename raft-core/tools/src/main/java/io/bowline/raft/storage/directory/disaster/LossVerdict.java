@@ -2,13 +2,11 @@ package io.bowline.raft.storage.directory.disaster;
 
 import io.bowline.raft.model.GroupId;
 
-/**
- * What a plan means for one group's acknowledged writes (disaster.md rule 11).
- *
- * @param detail continues the words of {@code kind}, and names the evidence
- */
+/// What a plan means for one group's acknowledged writes (disaster.md rule 11).
+///
+/// @param detail continues the words of `kind`, and names the evidence
 public record LossVerdict(GroupId group, Kind kind, String detail) {
-  /** From best to worst. */
+  /// From best to worst.
   public enum Kind {
     KEEPS("keeps every acknowledged write", "keep every acknowledged write"),
     MAY_LOSE("may lose writes", "may lose writes"),
@@ -22,7 +20,7 @@ public record LossVerdict(GroupId group, Kind kind, String detail) {
       this.plural = plural;
     }
 
-    /** Says that so many groups have this verdict. */
+    /// Says that so many groups have this verdict.
     String describe(long groups) {
       return groups == 1 ? "1 group " + singular : groups + " groups " + plural;
     }

@@ -10,18 +10,16 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/**
- * Converts between a {@link Plan} and its {@link SealedText}, which holds the text for the
- * operator, the choices and the reports. The decisions are not stored. A reader computes them
- * again, and refuses the file unless they give the decision lines that the operator has read. Other
- * lines may differ between releases.
- */
+/// Converts between a [Plan] and its [SealedText], which holds the text for the operator, the
+/// choices and the reports. The decisions are not stored. A reader computes them again, and refuses
+/// the file unless they give the decision lines that the operator has read. Other lines may differ
+/// between releases.
 public final class PlanFormat {
   private static final String COMMENT = "# ";
 
   private PlanFormat() {}
 
-  /** Encodes a plan without refusals. */
+  /// Encodes a plan without refusals.
   public static String encode(Plan plan) {
     Choices choices = plan.choices();
     List<String> lines = new ArrayList<>();
@@ -40,7 +38,7 @@ public final class PlanFormat {
     return SealedText.seal("plan", lines);
   }
 
-  /** Returns whether the text begins like a plan of any release. */
+  /// Returns whether the text begins like a plan of any release.
   public static boolean isPlan(String text) {
     return text.startsWith(SealedText.title("plan"));
   }
@@ -49,10 +47,8 @@ public final class PlanFormat {
     return values.stream().map(String::valueOf).sorted().toList();
   }
 
-  /**
-   * Throws {@link IllegalArgumentException} unless the text is a whole plan, with the decisions of
-   * this release.
-   */
+  /// Throws [IllegalArgumentException] unless the text is a whole plan, with the decisions of this
+  /// release.
   public static Plan decode(String text) {
     List<String> all = SealedText.open("plan", "the file", text);
     List<String> lines = all.stream().filter(line -> !line.startsWith(COMMENT)).toList();

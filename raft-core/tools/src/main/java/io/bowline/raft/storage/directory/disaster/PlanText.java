@@ -13,12 +13,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Describes a plan for the operator, with one fact on each line. */
+/// Describes a plan for the operator, with one fact on each line.
 public final class PlanText {
-  /**
-   * Matches the lines that state a decision. {@link PlanFormat} compares them with those of earlier
-   * releases, so their text must not change.
-   */
+  /// Matches the lines that state a decision. [PlanFormat] compares them with those of earlier
+  /// releases, so their text must not change.
   static final Pattern DECISION =
       Pattern.compile("(recovers|restores|leaves|DROPS|GIVES UP|FIRST COPY) .*", Pattern.DOTALL);
 
@@ -26,7 +24,7 @@ public final class PlanText {
 
   private PlanText() {}
 
-  /** Describes the decisions, or else the questions that the operator must answer first. */
+  /// Describes the decisions, or else the questions that the operator must answer first.
   public static String of(Plan plan) {
     PlanText out = new PlanText();
     plan.reports().forEach(out::addReport);
@@ -125,7 +123,7 @@ public final class PlanText {
     }
   }
 
-  /** The worst verdicts come last, where the operator sees them. */
+  /// The worst verdicts come last, where the operator sees them.
   private void addVerdicts(List<LossVerdict> verdicts) {
     List<String> counts = new ArrayList<>();
     for (LossVerdict.Kind kind : LossVerdict.Kind.values()) {

@@ -26,9 +26,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Converts between a {@link Report} and its {@link SealedText}. */
+/// Converts between a [Report] and its [SealedText].
 public final class ReportFormat {
-  /** The first field of a report's first line. */
+  /// The first field of a report's first line.
   static final String DIRECTORY = "directory";
 
   private ReportFormat() {}
@@ -37,7 +37,7 @@ public final class ReportFormat {
     return SealedText.seal("report", lines(report));
   }
 
-  /** Throws {@link IllegalArgumentException}, with {@code name}, unless this is a whole report. */
+  /// Throws [IllegalArgumentException], with `name`, unless this is a whole report.
   public static Report decode(String name, String text) {
     List<String> lines = SealedText.open("report", name, text);
     try {
@@ -160,7 +160,7 @@ public final class ReportFormat {
         one.memberships().stream().map(at -> at.id() + ":" + format(at.membership())).toList());
   }
 
-  /** Returns null for a line of version 1, which ends before these fields. */
+  /// Returns null for a line of version 1, which ends before these fields.
   private static Source.@Nullable Evidence parseEvidence(Fields in) {
     return in.hasNext()
         ? new Source.Evidence(

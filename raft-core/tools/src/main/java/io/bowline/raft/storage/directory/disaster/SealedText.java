@@ -17,22 +17,20 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The text format of reports and plans: a title with a version, lines of fields, and a checksum. A
- * text that had lost a line would hide a source.
- *
- * <p>People copy these files between machines and from terminals, so the checksum ignores line
- * ends, a byte order mark, a terminal's control sequences, blanks around a line, and all lines
- * before the title or after the checksum. A no-break space counts as a space. Fields are ASCII, and
- * so do not depend on the locale.
- */
+/// The text format of reports and plans: a title with a version, lines of fields, and a checksum. A
+/// text that had lost a line would hide a source.
+///
+/// People copy these files between machines and from terminals, so the checksum ignores line ends,
+/// a byte order mark, a terminal's control sequences, blanks around a line, and all lines before
+/// the title or after the checksum. A no-break space counts as a space. Fields are ASCII, and so do
+/// not depend on the locale.
 public final class SealedText {
   private static final Pattern NOT_PLAIN = Pattern.compile("[^\\w./:@+-]");
   private static final Pattern ESCAPED = Pattern.compile("%(\\p{XDigit}{2})");
   private static final Pattern INVISIBLE = Pattern.compile("\uFEFF|\\e\\[[0-9;?]*[A-Za-z]");
   private static final Pattern TITLE = Pattern.compile("bowline disaster \\w+ \\d+");
 
-  /** Version 2 appends fields to some lines, and has one more flag. */
+  /// Version 2 appends fields to some lines, and has one more flag.
   private static final int VERSION = 2;
 
   private static final String NONE = "-";
@@ -40,18 +38,17 @@ public final class SealedText {
 
   private SealedText() {}
 
-  /** Returns the whole text. {@code kind} names the format. */
+  /// Returns the whole text. `kind` names the format.
   public static String seal(String kind, List<String> lines) {
     List<String> all = Stream.concat(Stream.of(title(kind) + VERSION), lines.stream()).toList();
     return String.join("\n", all) + "\n" + CHECKSUM + checksum(all) + "\n";
   }
 
-  /**
-   * Returns the lines that were sealed.
-   *
-   * @param name names the file in errors
-   * @throws IllegalArgumentException unless the text is whole, and of this kind and a known version
-   */
+  /// Returns the lines that were sealed.
+  ///
+  /// @param name names the file in errors
+  /// @throws IllegalArgumentException unless the text is whole, and of this kind and a known
+  ///   version
   public static List<String> open(String kind, String name, String text) {
     List<String> all = linesOf(text);
     String command = "bowline disaster " + kind;
@@ -80,7 +77,7 @@ public final class SealedText {
     return body.subList(1, body.size());
   }
 
-  /** Returns the checksum of a whole text, as eight hexadecimal digits. */
+  /// Returns the checksum of a whole text, as eight hexadecimal digits.
   public static String checksumOf(String text) {
     return checksum(linesOf(text).stream().takeWhile(line -> !line.startsWith(CHECKSUM)).toList());
   }
@@ -89,7 +86,7 @@ public final class SealedText {
     return "bowline disaster " + kind + " ";
   }
 
-  /** Returns the lines from the title on. */
+  /// Returns the lines from the title on.
   private static List<String> linesOf(String text) {
     String visible = INVISIBLE.matcher(text).replaceAll("").replace('\u00A0', ' ');
     Stream<String> lines = visible.lines().map(String::strip);
@@ -102,7 +99,7 @@ public final class SealedText {
     return HexFormat.of().toHexDigits((int) crc.getValue());
   }
 
-  /** Formats a line. A field may be null, or a collection. */
+  /// Formats a line. A field may be null, or a collection.
   public static String line(@Nullable Object... fields) {
     return Stream.of(fields).map(SealedText::field).collect(joining(" "));
   }
@@ -117,7 +114,7 @@ public final class SealedText {
     return value.toString().equals(NONE) ? "%2D" : escape(value.toString());
   }
 
-  /** Percent-encodes the UTF-8 bytes that are not plain. */
+  /// Percent-encodes the UTF-8 bytes that are not plain.
   private static String escape(String text) {
     return NOT_PLAIN
         .matcher(new String(text.getBytes(UTF_8), ISO_8859_1))
@@ -134,7 +131,7 @@ public final class SealedText {
     return new String(bytes.getBytes(ISO_8859_1), UTF_8);
   }
 
-  /** Reads the fields of one line, in order. */
+  /// Reads the fields of one line, in order.
   public static final class Fields {
     private final Iterator<String> remaining;
 

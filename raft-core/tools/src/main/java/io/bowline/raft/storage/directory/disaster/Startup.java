@@ -20,11 +20,11 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Predicts which replicas would open and vote if the reported hosts were started as they are. */
+/// Predicts which replicas would open and vote if the reported hosts were started as they are.
 final class Startup {
   private final Map<Directory, Report> reports;
 
-  /** The directories with a log that looks whole, but ends before its own database. */
+  /// The directories with a log that looks whole, but ends before its own database.
   private final Set<Directory> shortened = new LinkedHashSet<>();
 
   Startup(List<Report> reports) {
@@ -49,10 +49,8 @@ final class Startup {
             || database.last().term() > log.entries().seenTerm());
   }
 
-  /**
-   * Returns whether a database shows that the log has lost its end, because none gets ahead of its
-   * log (durability.md rule O5). That also concerns the other groups of a host directory.
-   */
+  /// Returns whether a database shows that the log has lost its end, because none gets ahead of its
+  /// log (durability.md rule O5). That also concerns the other groups of a host directory.
   boolean isShortened(Source log) {
     return log.kind() == Kind.LOG && log.isInPlace() && shortened.contains(log.directory());
   }
@@ -65,7 +63,7 @@ final class Startup {
     return reports.keySet().stream().anyMatch(one -> one.node().equals(node));
   }
 
-  /** Returns the database that a node would open with this log, or null if there is none. */
+  /// Returns the database that a node would open with this log, or null if there is none.
   static @Nullable Source databaseOf(Source log, List<Source> all) {
     return all.stream()
         .filter(one -> one.kind() == Kind.DATABASE && one.node().equals(log.node()))
@@ -74,11 +72,9 @@ final class Startup {
         .orElse(null);
   }
 
-  /**
-   * Returns whether a node would open the log, and its peers would accept it.
-   *
-   * @param all every source of the log's group
-   */
+  /// Returns whether a node would open the log, and its peers would accept it.
+  ///
+  /// @param all every source of the log's group
   boolean opens(Source log, List<Source> all) {
     if (!log.isInPlace() || !log.is(Flag.OPENS) || isOldCopy(log)) {
       return false;
@@ -92,7 +88,7 @@ final class Startup {
     return database != null && database.bootstrapId() != null && log.accepts(database);
   }
 
-  /** A peer that remembers a start which the directory lacks would fence it (identity.md 12). */
+  /// A peer that remembers a start which the directory lacks would fence it (identity.md 12).
   boolean isOldCopy(Source log) {
     Identity.Starts own = Objects.requireNonNull(reports.get(log.directory())).starts();
     Source.Replica replica = log.replica();
@@ -105,7 +101,7 @@ final class Startup {
     return remembered.anyMatch(start -> !own.holds(start) && !own.hasForgotten(start));
   }
 
-  /** Returns whether the logs are a quorum of the membership, in both halves if it is joint. */
+  /// Returns whether the logs are a quorum of the membership, in both halves if it is joint.
   static boolean isQuorum(List<Source> logs, @Nullable Membership membership) {
     return isQuorum(voter -> logs.stream().anyMatch(log -> is(voter, log)), membership);
   }
@@ -116,7 +112,7 @@ final class Startup {
         && isMajority(counts, membership, Member.Role::votesOutgoing);
   }
 
-  /** Returns whether the membership counts the log's vote. A renewed replica's does not count. */
+  /// Returns whether the membership counts the log's vote. A renewed replica's does not count.
   static boolean isVoter(Source log, @Nullable Membership membership) {
     return membership != null
         && membership.members().stream().anyMatch(one -> one.role().votes() && is(one, log));

@@ -13,21 +13,20 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 
-/**
- * Finds the {@link LossVerdict} of a group that continues with one source's entries (disaster.md
- * rule 11).
- *
- * <p>The proof that a group keeps every write is that of an election (Raft paper, section 5.4.1): a
- * log has all committed entries if no log in some quorum of its membership is more up to date. The
- * proof needs the true end of each log in that quorum, but none of its entries. A leader's log is
- * no better proof than another, because a leader may acknowledge an entry that only followers have.
- */
+/// Finds the [LossVerdict] of a group that continues with one source's entries (disaster.md rule
+/// 11).
+///
+/// The proof that a group keeps every write is that of an election (Raft paper, section 5.4.1): a
+/// log has all committed entries if no log in some quorum of its membership is more up to date. The
+/// proof needs the true end of each log in that quorum, but none of its entries. A leader's log is
+/// no better proof than another, because a leader may acknowledge an entry that only followers
+/// have.
 record VerdictCheck(History history, Startup startup, Set<NodeId> lost) {
   private static final Comparator<Source> BY_SEEN_END =
       comparingLong((Source one) -> one.entries().seenTerm())
           .thenComparingLong(one -> one.entries().seenIndex());
 
-  /** Judges a group of which nothing is kept. {@code furthest} is its best source. */
+  /// Judges a group of which nothing is kept. `furthest` is its best source.
   LossVerdict judgeGivenUp(Source furthest) {
     long entries = furthest.entries().seenIndex();
     return probablyLoses(
@@ -37,7 +36,7 @@ record VerdictCheck(History history, Startup startup, Set<NodeId> lost) {
                 entries == 0 ? "is unusable" : "had at least " + entries + " entries"));
   }
 
-  /** Judges a group that continues with the entries of {@code kept}. */
+  /// Judges a group that continues with the entries of `kept`.
   LossVerdict judge(Source kept) {
     Membership members = history.membershipOf(kept);
     List<Source> witnesses =
@@ -105,7 +104,7 @@ record VerdictCheck(History history, Startup startup, Set<NodeId> lost) {
     return log.is(Flag.FENCED) || startup.isOldCopy(log);
   }
 
-  /** Returns whether damage hides where the source ended, or whose it is. */
+  /// Returns whether damage hides where the source ended, or whose it is.
   private boolean isDamaged(Source source) {
     return source.is(Flag.OPEN_ENDED)
         || source.is(Flag.UNREADABLE)
@@ -113,7 +112,7 @@ record VerdictCheck(History history, Startup startup, Set<NodeId> lost) {
         || startup.isShortened(source);
   }
 
-  /** Returns whether the source was more up to date, in entries that may have committed. */
+  /// Returns whether the source was more up to date, in entries that may have committed.
   private boolean hadMore(Source source, Source kept) {
     Entries entries = source.entries();
     boolean wasOverwritten =
@@ -122,7 +121,7 @@ record VerdictCheck(History history, Startup startup, Set<NodeId> lost) {
         && !kept.last().atLeastAsUpToDateAs(new EntryId(entries.seenIndex(), entries.seenTerm()));
   }
 
-  /** Even the damaged entries of an archive were committed. */
+  /// Even the damaged entries of an archive were committed.
   private static boolean provesOtherEntries(Source source, Source kept) {
     return !kept.entries().includes(source.entries().committed())
         || (source.kind() != Kind.LOG && source.entries().seenIndex() > kept.last().index());
@@ -151,7 +150,7 @@ record VerdictCheck(History history, Startup startup, Set<NodeId> lost) {
     }
   }
 
-  /** Adds the voters that {@link #addUnknownEnds} has not explained. */
+  /// Adds the voters that [#addUnknownEnds] has not explained.
   private void addAbsentVoters(Membership members, List<Source> witnesses, Set<String> doubts) {
     for (Member voter : members.members()) {
       boolean isExplained =

@@ -30,13 +30,11 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * The verified data directory of a stopped node in the old format version 1, as written by commit
- * 0dfb439. Reading it needs no write permission and leaves even the lock file unchanged.
- *
- * @param identity the replica that owns the directory; its initial member list is still current,
- *     because version 1 had no membership changes
- */
+/// The verified data directory of a stopped node in the old format version 1, as written by commit
+/// 0dfb439. Reading it needs no write permission and leaves even the lock file unchanged.
+///
+/// @param identity the replica that owns the directory; its initial member list is still current,
+///   because version 1 had no membership changes
 public record LegacyDirectory(Path path, Identity identity, LegacyLog log) {
   private static final int NAMES_OFFSET = 48;
   private static final int MEMBERSHIP_OFFSET = NAMES_OFFSET + 3 * FieldCodec.NAME_BYTES;
@@ -81,7 +79,7 @@ public record LegacyDirectory(Path path, Identity identity, LegacyLog log) {
         0);
   }
 
-  /** Reports data that cannot be decoded although its checksum is valid. */
+  /// Reports data that cannot be decoded although its checksum is valid.
   public static StorageException malformed(Path path, String part, RuntimeException cause) {
     return new StorageException(
         path
@@ -91,10 +89,8 @@ public record LegacyDirectory(Path path, Identity identity, LegacyLog log) {
         cause);
   }
 
-  /**
-   * Reads the log and returns its last membership, which records the unique replica ID
-   * (incarnation) that each voter must have.
-   */
+  /// Reads the log and returns its last membership, which records the unique replica ID
+  /// (incarnation) that each voter must have.
   public Membership lastMembership() throws IOException {
     Membership[] last = {identity.list()};
     log.forEach(entry -> {

@@ -11,21 +11,17 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 
-/**
- * Converts version 1 log entries, in index order, keeping their index, term and time.
- *
- * <p>Every command that reached the state machine becomes a plain command, and every other entry a
- * no-op. The converter therefore replays the session rules of version 1 to find duplicates and
- * commands of expired sessions. It cannot leave that to the current session table, which evicts
- * sessions and limits replies differently and would apply a different set of commands. No client
- * needs its session afterwards, because version 1 clients cannot connect to a current node.
- */
+/// Converts version 1 log entries, in index order, keeping their index, term and time.
+///
+/// Every command that reached the state machine becomes a plain command, and every other entry a
+/// no-op. The converter therefore replays the session rules of version 1 to find duplicates and
+/// commands of expired sessions. It cannot leave that to the current session table, which evicts
+/// sessions and limits replies differently and would apply a different set of commands. No client
+/// needs its session afterwards, because version 1 clients cannot connect to a current node.
 public final class LegacyEntryConverter {
   private static final class Session {
-    /**
-     * The sequence numbers of this client's applied commands, from {@link #lowestWanted} on. Used
-     * to recognize retries.
-     */
+    /// The sequence numbers of this client's applied commands, from [#lowestWanted] on. Used to
+    /// recognize retries.
     final NavigableSet<Long> applied = new TreeSet<>();
 
     long lowestWanted = 1;
@@ -38,7 +34,7 @@ public final class LegacyEntryConverter {
 
   private final GroupSettings settings;
 
-  /** Open sessions by ID, least recently used first. */
+  /// Open sessions by ID, least recently used first.
   private final Map<Long, Session> sessions = new LinkedHashMap<>(16, 0.75f, true);
 
   public LegacyEntryConverter(GroupSettings settings) {
@@ -69,11 +65,9 @@ public final class LegacyEntryConverter {
         .build();
   }
 
-  /**
-   * Reads the client session header at the start of the payload. Returns whether a version 1 node
-   * would have applied the command, rather than skipping it as a duplicate or for an expired
-   * session.
-   */
+  /// Reads the client session header at the start of the payload. Returns whether a version 1 node
+  /// would have applied the command, rather than skipping it as a duplicate or for an expired
+  /// session.
   private boolean admit(ByteBuffer payload, long time) {
     Session session = sessions.get(payload.getLong());
     if (session == null) {

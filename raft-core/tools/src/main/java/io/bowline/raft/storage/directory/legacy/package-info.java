@@ -1,4 +1,4 @@
-/** Reads directory format version 1, for {@code bowline migrate}. */
+/// Reads directory format version 1, for `bowline migrate`.
 @NullMarked
 package io.bowline.raft.storage.directory.legacy;
 

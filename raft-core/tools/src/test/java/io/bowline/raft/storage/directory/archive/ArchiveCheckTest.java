@@ -23,7 +23,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Each test starts with an archive that has a backup of entry 10, and keeps two hours. */
+/// Each test starts with an archive that has a backup of entry 10, and keeps two hours.
 class ArchiveCheckTest {
   private final CrashDisk disk = new CrashDisk();
   private ArchiveFixture fixture = new ArchiveFixture(disk).begin(10, 1_000);

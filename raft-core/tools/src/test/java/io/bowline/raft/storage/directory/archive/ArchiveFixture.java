@@ -26,7 +26,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Drives an archiver with the replies of a group in term 3, which stamps entry n at n seconds. */
+/// Drives an archiver with the replies of a group in term 3, which stamps entry n at n seconds.
 public final class ArchiveFixture {
   public static final Path DIRECTORY = Path.of("/archive");
   public static final FoundingId ID = FoundingId.of(Snapshots.meta(1).founding());
@@ -36,7 +36,7 @@ public final class ArchiveFixture {
   final Disk disk;
   final Archiver archiver;
 
-  /** Creates an archiver that takes a backup every hour, and keeps two hours. */
+  /// Creates an archiver that takes a backup every hour, and keeps two hours.
   public ArchiveFixture(Disk disk) {
     this(disk, "shop", new ArchivePolicy(Duration.ofHours(1), Duration.ofHours(2)));
   }
@@ -62,18 +62,18 @@ public final class ArchiveFixture {
         ID, applied, new AppliedEntries(entries, clock, applied * 1_000_000_000));
   }
 
-  /** Archives a reply without entries. */
+  /// Archives a reply without entries.
   public boolean mark(long applied, long clock) throws IOException {
     return archiver.append(reply(EntryBatch.EMPTY, applied, clock), clock);
   }
 
-  /** Archives the entries from the archiver's next index to {@code last}. */
+  /// Archives the entries from the archiver's next index to `last`.
   public void appendUpTo(long last, long clock) throws IOException {
     EntryBatch entries = entries(archiver.nextIndex(), last, 200);
     assertThat(archiver.append(reply(entries, last, clock), clock)).isTrue();
   }
 
-  /** Archives a mark and a backup of the same index. */
+  /// Archives a mark and a backup of the same index.
   public ArchiveFixture begin(long index, long clock) throws IOException {
     assertThat(mark(index, clock)).isTrue();
     backUp(index, clock);
@@ -112,7 +112,7 @@ public final class ArchiveFixture {
     return Archive.find(disk, FOLDER).getFirst();
   }
 
-  /** Returns the target for a time, after checking that all its entries can be read. */
+  /// Returns the target for a time, after checking that all its entries can be read.
   Archive.Target restoreTo(long millis) throws IOException {
     Archive.Target target =
         ArchiveSearch.locate(Archive.find(disk, DIRECTORY), Instant.ofEpochMilli(millis));

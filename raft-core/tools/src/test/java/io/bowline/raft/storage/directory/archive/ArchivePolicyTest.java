@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests which retention applies to a folder, and which backups and records are due. */
+/// Tests which retention applies to a folder, and which backups and records are due.
 class ArchivePolicyTest {
   private static final long DAY = 24 * HOUR;
   private final CrashDisk disk = new CrashDisk();

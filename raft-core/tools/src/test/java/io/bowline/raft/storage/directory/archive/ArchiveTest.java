@@ -88,7 +88,7 @@ class ArchiveTest {
     }
   }
 
-  /** Archives one entry, and returns its date. */
+  /// Archives one entry, and returns its date.
   private static long dateWith(ArchiveFixture archiving, long nodeClock, long ownClock)
       throws IOException {
     long index = archiving.archiver.nextIndex();

@@ -32,11 +32,9 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/**
- * Runs random sequences of writes, outages, restarts, rewinds, prunings and lost files against a
- * model of the group. If the check passes, every entry of the window must restore exactly. If
- * nothing was lost, the check must pass.
- */
+/// Runs random sequences of writes, outages, restarts, rewinds, prunings and lost files against a
+/// model of the group. If the check passes, every entry of the window must restore exactly. If
+/// nothing was lost, the check must pass.
 class ArchiveWindowTest {
   private static final long MINUTE = 60_000;
 
@@ -61,9 +59,7 @@ class ArchiveWindowTest {
     assertThat(passesAfterALoss).isPositive();
   }
 
-  /**
-   * The log of one bootstrap ID. An entry's replicated time is the date at which it was applied.
-   */
+  /// The log of one bootstrap ID. An entry's replicated time is the date at which it was applied.
   private static final class History {
     final TreeMap<Long, EntryBatch> log = new TreeMap<>();
     final Membership members;

@@ -28,14 +28,14 @@ class ArchiverTest {
   private final ArchiveFixture fixture = new ArchiveFixture(disk);
   private final Archiver archiver = fixture.archiver;
 
-  /** Returns a new archiver that has opened the folder, but has not written a record. */
+  /// Returns a new archiver that has opened the folder, but has not written a record.
   private static ArchiveFixture restartOn(CrashDisk disk) throws IOException {
     ArchiveFixture restarted = new ArchiveFixture(disk);
     assertThat(restarted.mark(0, 0)).isFalse();
     return restarted;
   }
 
-  /** Archives ten entries, a backup and a new segment for each hour. */
+  /// Archives ten entries, a backup and a new segment for each hour.
   private static ArchiveFixture archiveHours(CrashDisk disk, int hours) throws IOException {
     ArchiveFixture current = new ArchiveFixture(disk).begin(10, HOUR);
     for (int hour = 2; hour <= hours; hour++) {

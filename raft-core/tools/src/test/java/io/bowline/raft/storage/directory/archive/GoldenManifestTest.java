@@ -10,12 +10,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Reads the manifest of a released archiver. A restore ignores an unreadable manifest, so only this
- * test notices that an upgrade or a rollback would lose a folder's retention.
- */
+/// Reads the manifest of a released archiver. A restore ignores an unreadable manifest, so only
+/// this test notices that an upgrade or a rollback would lose a folder's retention.
 class GoldenManifestTest {
-  /** The file in {@code 8074054a-archive.zip}. Never edit it. */
+  /// The file in `8074054a-archive.zip`. Never edit it.
   private static final String PREVIEW_7 =
       """
       version=1

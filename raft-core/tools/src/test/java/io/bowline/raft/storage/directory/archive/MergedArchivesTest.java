@@ -15,10 +15,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Tests an off-site copy that never deletes a file, after the source has begun a new folder under
- * the same name. The old folder has a backup of entry 10.
- */
+/// Tests an off-site copy that never deletes a file, after the source has begun a new folder under
+/// the same name. The old folder has a backup of entry 10.
 class MergedArchivesTest {
   private final ArchiveFixture old = new ArchiveFixture(new CrashDisk()).begin(10, 1_000);
   private final CrashDisk offSite = new CrashDisk();
@@ -33,7 +31,7 @@ class MergedArchivesTest {
     }
   }
 
-  /** Restarts the archiver, which seals its segment, and archives up to {@code last}. */
+  /// Restarts the archiver, which seals its segment, and archives up to `last`.
   private static ArchiveFixture addSegment(ArchiveFixture source, long last, long clock)
       throws IOException {
     source.archiver.close();

@@ -26,7 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Describes what is left of group g in host directories, and plans for it. */
+/// Describes what is left of group g in host directories, and plans for it.
 final class Disaster {
   static final GroupId GROUP = GroupId.of("g");
   static final FoundingId OLD_ID = new FoundingId(1, 1);
@@ -43,7 +43,7 @@ final class Disaster {
   EntryId stopBefore;
   private final List<Files> files = new ArrayList<>();
 
-  /** One source. By default it is intact, and the voters are n1, n2 and n3. */
+  /// One source. By default it is intact, and the voters are n1, n2 and n3.
   static final class Files {
     private final Kind kind;
     private final String node;
@@ -68,7 +68,7 @@ final class Disaster {
       members("n1", "n2", "n3");
     }
 
-    /** Each is a node, or {@code NODE:ROLE}. Without any, the source records no members. */
+    /// Each is a node, or `NODE:ROLE`. Without any, the source records no members.
     Files members(String... all) {
       List<Member> list = Stream.of(all).map(Disaster::member).toList();
       members =
@@ -94,7 +94,7 @@ final class Disaster {
       return this;
     }
 
-    /** Makes the log corrupt after its last entry. It once ended at {@code entry}. */
+    /// Makes the log corrupt after its last entry. It once ended at `entry`.
     Files onceHeld(String entry) {
       seen = ReportFormat.parseEntry(entry);
       flags.removeAll(Set.of(Flag.OPENS, Flag.VOTES));
@@ -106,7 +106,7 @@ final class Disaster {
       return this;
     }
 
-    /** Gives the source the ID that the default members have as a bootstrap record. */
+    /// Gives the source the ID that the default members have as a bootstrap record.
     Files withTrueId() {
       id = FoundingId.of(members);
       return this;
@@ -117,7 +117,7 @@ final class Disaster {
       return this;
     }
 
-    /** Makes the log that of a recovery in that term, which has not run. */
+    /// Makes the log that of a recovery in that term, which has not run.
     Files inTerm(long term) {
       this.term = term;
       return this;
@@ -139,7 +139,7 @@ final class Disaster {
       return ofNewGroup().members(node);
     }
 
-    /** Gives the log the marker of a replica that has halted at this index. */
+    /// Gives the log the marker of a replica that has halted at this index.
     Files haltedAt(long index) {
       unappliedFrom = index;
       return this;
@@ -150,7 +150,7 @@ final class Disaster {
       return this;
     }
 
-    /** A compacted log has a full snapshot, unless it needs a database. */
+    /// A compacted log has a full snapshot, unless it needs a database.
     private Source.Evidence evidence() {
       long snapshot = terms.getFirst().index();
       boolean isFull = snapshot > 0 && !flags.contains(Flag.NEEDS_DATABASE);
@@ -189,7 +189,7 @@ final class Disaster {
     }
   }
 
-  /** {@code entries} gives the entry before the first, and then the last one of each term. */
+  /// `entries` gives the entry before the first, and then the last one of each term.
   Files log(String node, String entries) {
     return add(Kind.LOG, node, entries).with(Flag.OPENS, Flag.VOTES);
   }
@@ -233,7 +233,7 @@ final class Disaster {
         new Choices(named, ids, accepted, bootstrapIds, minTerm, levels, from, stopBefore));
   }
 
-  /** Returns the plan's text, with single spaces. */
+  /// Returns the plan's text, with single spaces.
   String text(String... lost) {
     return PlanText.of(plan(lost)).replaceAll(" +", " ");
   }

@@ -19,7 +19,7 @@ import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Follows the order of the rules in docs/design/disaster.md. */
+/// Follows the order of the rules in docs/design/disaster.md.
 class DisasterPlannerTest {
   private final Disaster left = new Disaster();
 

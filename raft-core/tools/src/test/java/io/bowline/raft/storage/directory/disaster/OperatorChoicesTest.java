@@ -10,7 +10,7 @@ import io.bowline.raft.storage.directory.disaster.Source.Kind;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests the plans for outvoted states, for a named replica, and for a dropped entry. */
+/// Tests the plans for outvoted states, for a named replica, and for a dropped entry.
 class OperatorChoicesTest {
   private final Disaster left = new Disaster();
 
@@ -179,7 +179,7 @@ class OperatorChoicesTest {
     assertThat(left.text()).contains("DROPS the entries 7 to 9", "keeps every acknowledged write");
   }
 
-  /** An earlier plan has dropped the entries 7 to 9, and its new group has run on n1. */
+  /// An earlier plan has dropped the entries 7 to 9, and its new group has run on n1.
   private void addGroupAfterADrop() {
     left.replacements.add(new Replacement(Disaster.GROUP, Disaster.OLD_ID, new EntryId(6, 1), 50));
     left.log("n1", "0@0 6@1 7@50 47@51").recoveredAt("7@50");

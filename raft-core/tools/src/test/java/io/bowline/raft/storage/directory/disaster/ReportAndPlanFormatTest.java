@@ -153,7 +153,7 @@ class ReportAndPlanFormatTest {
     assertThat(PlanFormat.decode(SealedText.seal("plan", lines))).isEqualTo(plan);
   }
 
-  /** Preview 14 counted overwritten entries, and called every damaged log open-ended. */
+  /// Preview 14 counted overwritten entries, and called every damaged log open-ended.
   @Test
   void sourcesThatDifferOnlyInTheirSeenEndsMatch() {
     Source earlier = sourceOf("0@0 5@1", "38@1", Source.Flag.OPEN_ENDED).comparable();

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Checks rule 11 of docs/design/disaster.md. */
+/// Checks rule 11 of docs/design/disaster.md.
 class VerdictCheckTest {
   private static final String KEEPS = "g keeps every acknowledged write";
   private static final String MAY_LOSE = "g may lose writes that only these hosts had: ";
@@ -48,7 +48,7 @@ class VerdictCheckTest {
     assertThat(verdict("n3")).startsWith(MAY_LOSE + "n2 (").endsWith(" log), n3 (lost)");
   }
 
-  /** A leader may apply entries that only its followers have stored. */
+  /// A leader may apply entries that only its followers have stored.
   @Test
   void corruptDatabaseMayBeAheadOfItsIntactLogUnlessAQuorumShowsItsEnds() {
     left.log("n1", "0@0 7@1");

@@ -12,10 +12,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Checks that migration reproduces the client session rules of format version 1, in cases that the
- * recorded version 1 directories do not cover.
- */
+/// Checks that migration reproduces the client session rules of format version 1, in cases that the
+/// recorded version 1 directories do not cover.
 class LegacyEntryConverterTest {
   private static final long LIFETIME = 100;
   private final LegacyEntryConverter converter =

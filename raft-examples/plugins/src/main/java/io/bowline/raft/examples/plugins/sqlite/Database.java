@@ -12,21 +12,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.sqlite.SQLiteConfig;
 
-/**
- * A connection to SQLite whose transactions are durable when they commit. Not thread-safe.
- *
- * <p>In WAL mode, {@code synchronous=FULL} fsyncs the write-ahead log at every commit. The popular
- * setting {@code NORMAL} would be wrong here: a power cut could undo a commit, and with it a vote
- * or an acknowledged entry. On macOS, only {@code fullfsync} flushes the drive's cache. See <a
- * href="https://www.sqlite.org/pragma.html#pragma_synchronous">SQLite's documentation</a>.
- */
+/// A connection to SQLite whose transactions are durable when they commit. Not thread-safe.
+///
+/// In WAL mode, `synchronous=FULL` fsyncs the write-ahead log at every commit. The popular setting
+/// `NORMAL` would be wrong here: a power cut could undo a commit, and with it a vote or an
+/// acknowledged entry. On macOS, only `fullfsync` flushes the drive's cache. See [SQLite's
+/// documentation](https://www.sqlite.org/pragma.html#pragma_synchronous).
 final class Database implements Closeable {
-  /** The statements of one transaction. */
+  /// The statements of one transaction.
   interface Transaction {
     void run() throws StorageException;
   }
 
-  /** Converts the rows of a query. */
+  /// Converts the rows of a query.
   interface RowReader<T> {
     T read(ResultSet rows) throws SQLException, IOException;
   }
@@ -34,7 +32,7 @@ final class Database implements Closeable {
   private final Path file;
   private final Connection connection;
 
-  /** Why all further writes fail, or null while they are allowed. */
+  /// Why all further writes fail, or null while they are allowed.
   private @Nullable StorageException failure;
 
   private Database(Path file, Connection connection) {
@@ -42,7 +40,7 @@ final class Database implements Closeable {
     this.connection = connection;
   }
 
-  /** Opens the database, and creates an empty one if the file is missing. */
+  /// Opens the database, and creates an empty one if the file is missing.
   static Database open(Path file) throws StorageException {
     SQLiteConfig config = new SQLiteConfig();
     config.setJournalMode(SQLiteConfig.JournalMode.WAL);
@@ -63,10 +61,8 @@ final class Database implements Closeable {
     return query("SELECT 1 FROM sqlite_schema", ResultSet::next);
   }
 
-  /**
-   * Runs a transaction and makes it durable. After a failure, all later writes fail too, because a
-   * failed fsync may have lost data that a later, successful one would not restore.
-   */
+  /// Runs a transaction and makes it durable. After a failure, all later writes fail too, because a
+  /// failed fsync may have lost data that a later, successful one would not restore.
   void write(Transaction transaction) throws StorageException {
     if (failure != null) {
       throw failure;

@@ -14,17 +14,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * The Raft log, with one row per entry. A row's frame is the entry as Bowline encodes it, with a
- * checksum.
- *
- * <p>The first row has no frame. It stands for the entry just before the log, whose term and time
- * are still needed after compaction. The caller provides the transaction and the locking.
- */
+/// The Raft log, with one row per entry. A row's frame is the entry as Bowline encodes it, with a
+/// checksum.
+///
+/// The first row has no frame. It stands for the entry just before the log, whose term and time are
+/// still needed after compaction. The caller provides the transaction and the locking.
 final class LogTable {
   private static final int MAX_READ_BYTES = 4 << 20;
 
-  /** An entry without its content. */
+  /// An entry without its content.
   private record Position(EntryId id, long time) {}
 
   private final Database database;
@@ -39,7 +37,7 @@ final class LogTable {
     restartAfter(EntryId.ZERO, 0);
   }
 
-  /** Stores the batch, which replaces all entries from its first index on. */
+  /// Stores the batch, which replaces all entries from its first index on.
   void append(EntryBatch batch) throws StorageException {
     if (batch.isEmpty()) {
       return;
@@ -65,7 +63,7 @@ final class LogTable {
     }
   }
 
-  /** Discards the entries up to {@code index}. Does nothing if the log lacks that entry. */
+  /// Discards the entries up to `index`. Does nothing if the log lacks that entry.
   void compact(long index) throws StorageException {
     if (find(index).isPresent()) {
       database.execute("DELETE FROM log WHERE idx < ?", index);
@@ -73,19 +71,19 @@ final class LogTable {
     }
   }
 
-  /** Discards all entries, so that the next one follows {@code last}. */
+  /// Discards all entries, so that the next one follows `last`.
   void restartAfter(EntryId last, long time) throws StorageException {
     database.execute("DELETE FROM log");
     database.execute("INSERT INTO log VALUES(?, ?, ?, NULL)", last.index(), last.term(), time);
   }
 
-  /** Returns whether the log contains the entry, or starts after it. */
+  /// Returns whether the log contains the entry, or starts after it.
   boolean reaches(EntryId entry) throws StorageException {
     return entry.index() < indexBefore()
         || find(entry.index()).filter(found -> found.id().equals(entry)).isPresent();
   }
 
-  /** Returns the index just before the first entry. */
+  /// Returns the index just before the first entry.
   long indexBefore() throws StorageException {
     return database.query("SELECT MIN(idx) FROM log", rows -> rows.getLong(1));
   }
@@ -132,7 +130,7 @@ final class LogTable {
     }
   }
 
-  /** Reads and verifies the whole log, and summarizes it for the node. */
+  /// Reads and verifies the whole log, and summarizes it for the node.
   LogShape scan() throws StorageException {
     Position before = find(indexBefore()).orElseThrow();
     List<TermRun> runs = new ArrayList<>();

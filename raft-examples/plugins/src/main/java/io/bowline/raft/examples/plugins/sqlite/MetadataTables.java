@@ -20,10 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/**
- * The tables for everything but the log: the replica's identity, its term and vote, and the boot
- * IDs of its peers. The caller provides the transaction and the locking.
- */
+/// The tables for everything but the log: the replica's identity, its term and vote, and the boot
+/// IDs of its peers. The caller provides the transaction and the locking.
 final class MetadataTables {
   private final Database database;
 
@@ -44,7 +42,7 @@ final class MetadataTables {
     save(Ballot.NONE);
   }
 
-  /** Omits earlier incarnations and forced recoveries, which only the offline commands add. */
+  /// Omits earlier incarnations and forced recoveries, which only the offline commands add.
   void save(Identity identity) throws StorageException {
     Membership record = identity.founding().record();
     database.execute("DELETE FROM identity");
@@ -109,7 +107,7 @@ final class MetadataTables {
     return new Ballot(row.getLong("term"), vote);
   }
 
-  /** Replaces the peer's row with a new one, which gets the highest row ID. */
+  /// Replaces the peer's row with a new one, which gets the highest row ID.
   void savePeer(Incarnation peer, BootId bootId) throws StorageException {
     database.execute(
         "REPLACE INTO peers VALUES(?, ?, ?)", peer.toString(), bootId.counter(), bootId.nonce());
@@ -119,7 +117,7 @@ final class MetadataTables {
     database.execute("DELETE FROM peers WHERE incarnation = ?", peer.toString());
   }
 
-  /** Returns the boot IDs, starting with the least recently saved. */
+  /// Returns the boot IDs, starting with the least recently saved.
   Map<Incarnation, BootId> peers() throws StorageException {
     return database.query(
         "SELECT incarnation, counter, nonce FROM peers ORDER BY rowid",

@@ -27,20 +27,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * The open storage of one replica. Each write, except a compaction, is one SQLite transaction, and
- * completes after its commit.
- *
- * <p>Thread-safe. This object's monitor guards the database, so a read waits for a running write.
- * Methods that must not block use only the volatile and final fields.
- */
+/// The open storage of one replica. Each write, except a compaction, is one SQLite transaction, and
+/// completes after its commit.
+///
+/// Thread-safe. This object's monitor guards the database, so a read waits for a running write.
+/// Methods that must not block use only the volatile and final fields.
 final class SqliteStorage implements RaftStorage {
   private static final Logger LOG = LoggerFactory.getLogger(SqliteStorage.class);
 
-  /**
-   * Bounds the disk space of a compaction. SQLite copies each page that a transaction changes to
-   * its write-ahead log, and deleting an entry changes at most about one page of 4 KiB.
-   */
+  /// Bounds the disk space of a compaction. SQLite copies each page that a transaction changes to
+  /// its write-ahead log, and deleting an entry changes at most about one page of 4 KiB.
   private static final int MAX_DELETED_PER_TRANSACTION = 10_000;
 
   private final Database database;
@@ -157,13 +153,13 @@ final class SqliteStorage implements RaftStorage {
     done.after(() -> write(appendAll));
   }
 
-  /** Writes nothing, because SQLite recovers from torn writes itself. */
+  /// Writes nothing, because SQLite recovers from torn writes itself.
   @Override
   public void idle(long commitIndex, Completion done) {
     done.after(() -> write(() -> {}));
   }
 
-  /** Callers report the result only after this returns, because a completion may write again. */
+  /// Callers report the result only after this returns, because a completion may write again.
   private synchronized void write(Database.Transaction transaction) throws StorageException {
     database.write(transaction);
     indexBeforeLog = log.indexBefore();
@@ -179,10 +175,8 @@ final class SqliteStorage implements RaftStorage {
     return snapshots;
   }
 
-  /**
-   * Deletes the oldest entries in several transactions, each of which leaves a valid log. Appends
-   * wait until all have committed, so a smaller {@code everyLogBytes} shortens that pause.
-   */
+  /// Deletes the oldest entries in several transactions, each of which leaves a valid log. Appends
+  /// wait until all have committed, so a smaller `everyLogBytes` shortens that pause.
   @Override
   public void compact(long upTo) {
     try {

@@ -19,29 +19,27 @@ import java.nio.file.Path;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Stores one replica in a directory: its identity, term, vote and log in the SQLite database {@code
- * raft.db}, and its snapshots in {@code snapshots/}.
- *
- * <pre>{@code
- * host.group(GroupId.of("counter"), machine)
- *     .storage(new SqliteStorageProvider(Path.of("data/n1")))
- * }</pre>
- *
- * <p>Unlike the built-in storage, this one halts the node when the disk is full, and has no offline
- * commands. It also detects less corruption: entries carry checksums, but SQLite's pages do not,
- * and SQLite takes a corrupt write-ahead log for an interrupted write. Replace the replica after a
- * disk error.
- */
+/// Stores one replica in a directory: its identity, term, vote and log in the SQLite database
+/// `raft.db`, and its snapshots in `snapshots/`.
+///
+/// ```
+/// host.group(GroupId.of("counter"), machine)
+///     .storage(new SqliteStorageProvider(Path.of("data/n1")))
+/// ```
+///
+/// Unlike the built-in storage, this one halts the node when the disk is full, and has no offline
+/// commands. It also detects less corruption: entries carry checksums, but SQLite's pages do not,
+/// and SQLite takes a corrupt write-ahead log for an interrupted write. Replace the replica after a
+/// disk error.
 public final class SqliteStorageProvider implements StorageProvider {
-  /** The free space that snapshots must leave for the log. */
+  /// The free space that snapshots must leave for the log.
   private static final long LOG_RESERVE_BYTES = 64L << 20;
 
   private final Disk disk = new FileDisk();
   private final Path directory;
   private final Path file;
 
-  /** Creates a provider without touching the directory, which need not exist yet. */
+  /// Creates a provider without touching the directory, which need not exist yet.
   public SqliteStorageProvider(Path directory) {
     this.directory = directory.toAbsolutePath();
     this.file = this.directory.resolve("raft.db");
@@ -132,7 +130,7 @@ public final class SqliteStorageProvider implements StorageProvider {
     });
   }
 
-  /** Records the identity of this start, while the directory is locked. */
+  /// Records the identity of this start, while the directory is locked.
   private interface Start {
     void record(Database database, SnapshotFiles snapshots) throws IOException;
   }
@@ -161,7 +159,7 @@ public final class SqliteStorageProvider implements StorageProvider {
     }
   }
 
-  /** Returns the directory, by which the node's messages name this storage. */
+  /// Returns the directory, by which the node's messages name this storage.
   @Override
   public String toString() {
     return directory.toString();

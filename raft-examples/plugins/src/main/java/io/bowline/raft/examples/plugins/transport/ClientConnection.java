@@ -8,12 +8,12 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The client's end of a connection to a node. Thread-safe. */
+/// The client's end of a connection to a node. Thread-safe.
 final class ClientConnection implements ClientTransport.Connection {
   private final String address;
   private final ClientTransport.Listener listener;
 
-  /** Null until the node has shown that it belongs to the expected cluster. */
+  /// Null until the node has shown that it belongs to the expected cluster.
   private volatile @Nullable Connection opened;
 
   private boolean closed; // Guarded by this.
@@ -23,7 +23,7 @@ final class ClientConnection implements ClientTransport.Connection {
     this.listener = listener;
   }
 
-  /** Connects, and passes the events to the listener until the connection closes. */
+  /// Connects, and passes the events to the listener until the connection closes.
   void run(Network network, ConnectionRunner runner) {
     String reason;
     try {
@@ -66,7 +66,7 @@ final class ClientConnection implements ClientTransport.Connection {
         && connection.offer(batch.stream().map(ClientConnection::encode).toList());
   }
 
-  /** A frame for each request keeps every batch within the codec's limits. */
+  /// A frame for each request keeps every batch within the codec's limits.
   private static Frame encode(ClientRequest request) {
     return new Frame(Frame.Type.REQUESTS, WireCodec.encodeRequests(List.of(request)));
   }

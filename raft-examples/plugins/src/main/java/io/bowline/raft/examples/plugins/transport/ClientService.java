@@ -12,12 +12,12 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** The node's end of a client's connection. It limits what one client can make the node hold. */
+/// The node's end of a client's connection. It limits what one client can make the node hold.
 final class ClientService implements TransportHandler.ReplySink {
-  /** Further requests are refused, and the client retries them after a backoff. */
+  /// Further requests are refused, and the client retries them after a backoff.
   static final int MAX_UNANSWERED_REQUESTS = 16_384;
 
-  /** Leaves room in a frame for the reply's other fields. */
+  /// Leaves room in a frame for the reply's other fields.
   private static final int MAX_REPLY_BYTES = WireCodec.MAX_BYTES - 1_024;
 
   private final Connection connection;
@@ -28,7 +28,7 @@ final class ClientService implements TransportHandler.ReplySink {
     this.connection = connection;
   }
 
-  /** Answers the client's hello, and passes its requests to the handler until it disconnects. */
+  /// Answers the client's hello, and passes its requests to the handler until it disconnects.
   void serve(ClusterId cluster, TransportHandler handler) throws IOException {
     connection.add(new Frame(Frame.Type.CLIENT_HELLO, cluster.value()));
     try {
@@ -64,7 +64,7 @@ final class ClientService implements TransportHandler.ReplySink {
     }
   }
 
-  /** The command has been applied, so the client must not retry it. */
+  /// The command has been applied, so the client must not retry it.
   private static ClientReply replaceOversized(ClientReply reply) {
     if (reply instanceof ClientReply.Done done && done.reply().length() > MAX_REPLY_BYTES) {
       return new ClientReply.Unknown(

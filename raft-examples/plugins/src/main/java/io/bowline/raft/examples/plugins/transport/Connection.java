@@ -19,25 +19,21 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Sends and receives frames on one stream. One thread calls {@link #read}, and another runs {@link
- * #writeQueuedFrames}. Any thread may queue frames or close the connection, and never blocks.
- *
- * <ol>
- *   <li><b>Open.</b> Each end pings once per {@link #tick}, so that a dead end is noticed.
- *   <li><b>Closing.</b> The queued frames and a {@code CLOSE} frame are still written. The stream
- *       stays open until the other end has read them, because closing it could discard them.
- *   <li><b>Closed.</b> The stream is closed.
- * </ol>
- */
+/// Sends and receives frames on one stream. One thread calls [#read], and another runs
+/// [#writeQueuedFrames]. Any thread may queue frames or close the connection, and never blocks.
+///
+/// 1. **Open.** Each end pings once per [#tick], so that a dead end is noticed.
+/// 2. **Closing.** The queued frames and a `CLOSE` frame are still written. The stream stays open
+///    until the other end has read them, because closing it could discard them.
+/// 3. **Closed.** The stream is closed.
 final class Connection {
-  /** {@link #offer} accepts frames until this many bytes are queued. */
+  /// [#offer] accepts frames until this many bytes are queued.
   static final int QUEUE_BYTES = 16 << 20;
 
-  /** The connection is closed after this many ticks without a byte from the other end. */
+  /// The connection is closed after this many ticks without a byte from the other end.
   static final int MAX_SILENT_TICKS = 10;
 
-  /** {@link #add} closes the connection once this many bytes are queued. */
+  /// [#add] closes the connection once this many bytes are queued.
   private static final long MAX_QUEUE_BYTES = 2L * WireCodec.MAX_BYTES;
 
   private static final int MAX_CLOSING_TICKS = 2;
@@ -85,12 +81,12 @@ final class Connection {
     return queuedBytes;
   }
 
-  /** Sets the action that runs when the queue has emptied after {@link #offer} found it full. */
+  /// Sets the action that runs when the queue has emptied after [#offer] found it full.
   void onWritable(Runnable action) {
     onWritable = action;
   }
 
-  /** Queues all the frames, or none if the queue is full or the connection is not open. */
+  /// Queues all the frames, or none if the queue is full or the connection is not open.
   synchronized boolean offer(List<Frame> frames) {
     if (state != State.OPEN || queuedBytes >= QUEUE_BYTES) {
       hasRejectedOffer = true;
@@ -100,7 +96,7 @@ final class Connection {
     return true;
   }
 
-  /** Queues a frame that may be lost only together with the connection. */
+  /// Queues a frame that may be lost only together with the connection.
   synchronized void add(Frame frame) {
     if (state == State.OPEN && queuedBytes >= MAX_QUEUE_BYTES) {
       fail("the other end has left " + queuedBytes + " bytes unread");
@@ -115,7 +111,7 @@ final class Connection {
     notifyAll();
   }
 
-  /** Writes frames until the connection is closed. */
+  /// Writes frames until the connection is closed.
   void writeQueuedFrames() {
     DataOutputStream out =
         new DataOutputStream(new BufferedOutputStream(new StreamOutput(), BUFFER_BYTES));
@@ -153,11 +149,9 @@ final class Connection {
     return wasRejected;
   }
 
-  /**
-   * Waits for the next frame other than a ping.
-   *
-   * @throws IOException if the connection is no longer open, or the frame is malformed
-   */
+  /// Waits for the next frame other than a ping.
+  ///
+  /// @throws IOException if the connection is no longer open, or the frame is malformed
   Frame read(int maxBodyBytes) throws IOException {
     while (isOpen()) {
       Frame frame = readFrame(maxBodyBytes);
@@ -186,7 +180,7 @@ final class Connection {
     return new Frame(type, in.readNBytes(length));
   }
 
-  /** Pings the other end, and enforces the timeouts. Called once a second. */
+  /// Pings the other end, and enforces the timeouts. Called once a second.
   synchronized void tick() {
     if (state == State.CLOSING && ++closingTicks >= MAX_CLOSING_TICKS) {
       abort(closeReason);
@@ -197,12 +191,12 @@ final class Connection {
     }
   }
 
-  /** Closes the connection after the queued frames. */
+  /// Closes the connection after the queued frames.
   synchronized void close() {
     startClosing("", "closed by this end");
   }
 
-  /** Like {@link #close}, and both ends log the reason. Does nothing unless it is open. */
+  /// Like [#close], and both ends log the reason. Does nothing unless it is open.
   synchronized void fail(String reason) {
     if (state == State.OPEN) {
       warnings.warn("closing a connection", remote(), reason);
@@ -218,7 +212,7 @@ final class Connection {
     }
   }
 
-  /** Discards the input until the connection is closed. Called by the reading thread. */
+  /// Discards the input until the connection is closed. Called by the reading thread.
   void awaitClosed() {
     try {
       in.transferTo(OutputStream.nullOutputStream());
@@ -227,7 +221,7 @@ final class Connection {
     }
   }
 
-  /** Discards the queued frames, and starts closing the stream. */
+  /// Discards the queued frames, and starts closing the stream.
   synchronized void abort(String reason) {
     if (state == State.CLOSED) {
       return;
@@ -256,12 +250,12 @@ final class Connection {
     }
   }
 
-  /** Returns why the connection is no longer open. */
+  /// Returns why the connection is no longer open.
   synchronized String closeReason() {
     return closeReason;
   }
 
-  /** Never returns -1: the end of the stream closes the connection, and throws. */
+  /// Never returns -1: the end of the stream closes the connection, and throws.
   private final class StreamInput extends InputStream {
     @Override
     public int read(byte[] bytes, int offset, int length) throws IOException {
@@ -284,7 +278,7 @@ final class Connection {
     }
   }
 
-  /** Writes in pieces, because a channel copies each write into a direct buffer that it keeps. */
+  /// Writes in pieces, because a channel copies each write into a direct buffer that it keeps.
   private final class StreamOutput extends OutputStream {
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {

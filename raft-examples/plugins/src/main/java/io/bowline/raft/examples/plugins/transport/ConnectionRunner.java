@@ -13,14 +13,14 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Owns the threads and the open connections of one transport. Thread-safe. */
+/// Owns the threads and the open connections of one transport. Thread-safe.
 final class ConnectionRunner {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionRunner.class);
   private static final String CLOSED = "the transport is closed";
 
-  /** Reads and handles a connection's frames. */
+  /// Reads and handles a connection's frames.
   interface Protocol {
-    /** Runs until it returns or throws. Both ends log the message of an exception. */
+    /// Runs until it returns or throws. Both ends log the message of an exception.
     void run(Connection connection) throws IOException;
   }
 
@@ -42,11 +42,9 @@ final class ConnectionRunner {
     return Thread.ofPlatform().daemon().name("stream-transport").unstarted(task);
   }
 
-  /**
-   * Runs the task on a thread that {@link #close} interrupts.
-   *
-   * @throws IOException if the runner is closed, or the process cannot start another thread
-   */
+  /// Runs the task on a thread that [#close] interrupts.
+  ///
+  /// @throws IOException if the runner is closed, or the process cannot start another thread
   synchronized void execute(Runnable task) throws IOException {
     if (closed) {
       throw new IOException(CLOSED);
@@ -59,7 +57,7 @@ final class ConnectionRunner {
     }
   }
 
-  /** Like {@link #execute}, but retries each second until the task starts or the runner closes. */
+  /// Like [#execute], but retries each second until the task starts or the runner closes.
   synchronized void executeWithRetry(Runnable task) {
     try {
       execute(task);
@@ -70,12 +68,12 @@ final class ConnectionRunner {
     }
   }
 
-  /** Starts the timer's thread, which a retry needs when no further thread can be started. */
+  /// Starts the timer's thread, which a retry needs when no further thread can be started.
   void startTimer() {
     timer.prestartCoreThread();
   }
 
-  /** Runs the protocol on the calling thread, closes the stream, and returns why it closed. */
+  /// Runs the protocol on the calling thread, closes the stream, and returns why it closed.
   String run(Network.Stream stream, Protocol protocol) {
     Connection connection = new Connection(stream, warnings, threads);
     Future<?> ticks;
@@ -112,7 +110,7 @@ final class ConnectionRunner {
     connections.remove(connection);
   }
 
-  /** Closes all connections, and waits for the threads, so that no callback runs afterwards. */
+  /// Closes all connections, and waits for the threads, so that no callback runs afterwards.
   void close() {
     List<Connection> open;
     synchronized (this) {

@@ -7,10 +7,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Keeps one connection to a peer open. After an attempt that the host did not admit, it doubles its
- * backoff and moves on to the peer's next address. Thread-safe.
- */
+/// Keeps one connection to a peer open. After an attempt that the host did not admit, it doubles
+/// its backoff and moves on to the peer's next address. Thread-safe.
 final class PeerDialer implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(PeerDialer.class);
   private static final long MIN_BACKOFF_MILLIS = 50;
@@ -28,7 +26,7 @@ final class PeerDialer implements Runnable {
   private @Nullable PeerLink link;
   private boolean stopped;
 
-  /** Creates a dialer for a non-empty list of addresses. */
+  /// Creates a dialer for a non-empty list of addresses.
   PeerDialer(
       PeerHello hello,
       List<String> addresses,
@@ -45,7 +43,7 @@ final class PeerDialer implements Runnable {
     this.handler = handler;
   }
 
-  /** Replaces the addresses. Returns false, and changes nothing, if the one in use is missing. */
+  /// Replaces the addresses. Returns false, and changes nothing, if the one in use is missing.
   synchronized boolean updateAddresses(List<String> newAddresses) {
     if (!newAddresses.contains(address)) {
       return false;
@@ -101,7 +99,7 @@ final class PeerDialer implements Runnable {
     return !stopped;
   }
 
-  /** Chooses the next attempt's address, and returns whether the host admitted this attempt. */
+  /// Chooses the next attempt's address, and returns whether the host admitted this attempt.
   private synchronized boolean finishAttempt() {
     boolean admitted = link != null && link.wasAdmitted();
     link = null;

@@ -6,13 +6,11 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.transport.LocalNode;
 import java.io.IOException;
 
-/**
- * The first frame on a connection between peers, which says what the connection is for.
- *
- * @param from the node that opened the connection
- * @param to the node that it expects at the address
- * @param bulk whether the connection carries entries and snapshots, or votes and heartbeats
- */
+/// The first frame on a connection between peers, which says what the connection is for.
+///
+/// @param from the node that opened the connection
+/// @param to the node that it expects at the address
+/// @param bulk whether the connection carries entries and snapshots, or votes and heartbeats
 record PeerHello(ClusterId cluster, NodeId from, NodeId to, GroupId group, boolean bulk) {
   Frame encode() {
     // IDs contain no spaces.
@@ -20,7 +18,7 @@ record PeerHello(ClusterId cluster, NodeId from, NodeId to, GroupId group, boole
         Frame.Type.PEER_HELLO, cluster + " " + from + " " + to + " " + group + " " + bulk);
   }
 
-  /** Ignores further fields, so that a later version can add some. */
+  /// Ignores further fields, so that a later version can add some.
   static PeerHello decode(Frame frame) throws IOException {
     String[] fields = frame.require(Frame.Type.PEER_HELLO).text().split(" ", -1);
     try {
@@ -35,7 +33,7 @@ record PeerHello(ClusterId cluster, NodeId from, NodeId to, GroupId group, boole
     }
   }
 
-  /** Throws unless the sender has reached the node that it expected. */
+  /// Throws unless the sender has reached the node that it expected.
   void checkReceiver(LocalNode local) throws IOException {
     if (!cluster.equals(local.cluster())) {
       throw new IOException(

@@ -12,15 +12,13 @@ import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * One end of a connection between two replicas of a group. It carries the hosts' handshake, and
- * Raft messages once the host has admitted the peer.
- *
- * <p>A refusal closes the connection, and {@link PeerDialer} opens a new one. Reconnecting is
- * therefore the only kind of retry.
- *
- * <p>The thread that runs {@link #serve} makes all calls to the handler, which keeps them in order.
- */
+/// One end of a connection between two replicas of a group. It carries the hosts' handshake, and
+/// Raft messages once the host has admitted the peer.
+///
+/// A refusal closes the connection, and [PeerDialer] opens a new one. Reconnecting is therefore the
+/// only kind of retry.
+///
+/// The thread that runs [#serve] makes all calls to the handler, which keeps them in order.
 final class PeerLink implements GroupLink {
   final Connection connection;
   private final PeerHello hello;
@@ -35,7 +33,7 @@ final class PeerLink implements GroupLink {
     this.routes = routes;
   }
 
-  /** Passes the link's events to the handler, until the connection closes. */
+  /// Passes the link's events to the handler, until the connection closes.
   void serve(TransportHandler handler) {
     if (!routes.add(this)) {
       if (!dialled) {
@@ -82,7 +80,7 @@ final class PeerLink implements GroupLink {
     }
   }
 
-  /** Queues a Raft message. Returns false if the queue is full or the connection is closed. */
+  /// Queues a Raft message. Returns false if the queue is full or the connection is closed.
   boolean send(Message message) {
     return connection.offer(List.of(new Frame(Frame.Type.MESSAGE, WireCodec.encode(message))));
   }

@@ -10,15 +10,11 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Tracks the links of the open groups, and finds the link for a message. Thread-safe, and never
- * calls the host, so the host may call it while it holds any lock.
- */
+/// Tracks the links of the open groups, and finds the link for a message. Thread-safe, and never
+/// calls the host, so the host may call it while it holds any lock.
 final class RouteTable {
-  /**
-   * Identifies an admitted link. The peer includes the incarnation, so that a replica with a new
-   * data directory never receives the messages for the old one.
-   */
+  /// Identifies an admitted link. The peer includes the incarnation, so that a replica with a new
+  /// data directory never receives the messages for the old one.
   private record Route(GroupId group, Peer peer, boolean dialled, boolean bulk) {}
 
   private final Map<GroupId, Set<PeerLink>> linksByOpenGroup = new HashMap<>();
@@ -39,7 +35,7 @@ final class RouteTable {
     }
   }
 
-  /** Registers a new link. Returns false if its group is not open. */
+  /// Registers a new link. Returns false if its group is not open.
   synchronized boolean add(PeerLink link) {
     Set<PeerLink> links = linksByOpenGroup.get(link.group());
     return links != null && links.add(link);
@@ -53,7 +49,7 @@ final class RouteTable {
     }
   }
 
-  /** Routes the peer's messages over the link, and closes the link that carried them before. */
+  /// Routes the peer's messages over the link, and closes the link that carried them before.
   synchronized void admit(PeerLink link, Peer peer) {
     // The host admits asynchronously. A link that has closed since must not displace its successor.
     if (link.connection.isOpen()) {
@@ -66,12 +62,12 @@ final class RouteTable {
     }
   }
 
-  /** Returns a link that this host dialled for a request, and one that it accepted for a reply. */
+  /// Returns a link that this host dialled for a request, and one that it accepted for a reply.
   synchronized @Nullable PeerLink linkFor(GroupId group, Peer to, Message message) {
     return routes.get(new Route(group, to, !message.isReply(), message.isBulk()));
   }
 
-  /** Returns the links that are admitted for the replica. */
+  /// Returns the links that are admitted for the replica.
   synchronized List<PeerLink> linksTo(GroupId group, Peer peer) {
     return routes.entrySet().stream()
         .filter(entry -> entry.getKey().group().equals(group) && entry.getKey().peer().equals(peer))

@@ -3,16 +3,14 @@ package io.bowline.raft.examples.plugins.transport;
 import io.bowline.raft.client.ClientTransport;
 import java.io.IOException;
 
-/**
- * Connects a {@code RaftClient} to hosts that use {@link StreamTransport}. Clients may share an
- * instance. Close it after them. Thread-safe.
- */
+/// Connects a `RaftClient` to hosts that use [StreamTransport]. Clients may share an instance.
+/// Close it after them. Thread-safe.
 public final class StreamClientTransport implements ClientTransport {
   private final Network network;
   private final ConnectionRunner runner =
       new ConnectionRunner(new WarningLog(), ConnectionRunner::daemon);
 
-  /** Creates a transport that opens its streams on the network. */
+  /// Creates a transport that opens its streams on the network.
   public StreamClientTransport(Network network) {
     this.network = network;
   }

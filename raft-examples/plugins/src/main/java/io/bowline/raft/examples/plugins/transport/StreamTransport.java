@@ -18,23 +18,20 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.ThreadFactory;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A host's transport over the byte streams of a {@link Network}. One address serves peers and
- * clients.
- *
- * <pre>{@code
- * RaftHost.builder().transport(new StreamTransport(new TcpNetwork(), "127.0.0.1:7001"))
- * }</pre>
- *
- * <p>For each group, the host opens two connections to each peer: one for votes and heartbeats, and
- * one for entries and snapshots. Each connection has two threads, so the design suits a host with
- * few groups. It omits the host messages that many groups need, and the hint that a peer has died.
- * It accepts 512 connections at a time, from peers and clients together.
- *
- * <p>There is no TLS and no authentication, and the CLI cannot connect. Thread-safe.
- */
+/// A host's transport over the byte streams of a [Network]. One address serves peers and clients.
+///
+/// ```
+/// RaftHost.builder().transport(new StreamTransport(new TcpNetwork(), "127.0.0.1:7001"))
+/// ```
+///
+/// For each group, the host opens two connections to each peer: one for votes and heartbeats, and
+/// one for entries and snapshots. Each connection has two threads, so the design suits a host with
+/// few groups. It omits the host messages that many groups need, and the hint that a peer has died.
+/// It accepts 512 connections at a time, from peers and clients together.
+///
+/// There is no TLS and no authentication, and the CLI cannot connect. Thread-safe.
 public final class StreamTransport implements Transport, ClientTransportProvider {
-  /** Further peers and clients wait in the listener's backlog. */
+  /// Further peers and clients wait in the listener's backlog.
   private static final int MAX_INBOUND_CONNECTIONS = 512;
 
   private static final long ACCEPT_RETRY_MILLIS = 100;
@@ -54,11 +51,9 @@ public final class StreamTransport implements Transport, ClientTransportProvider
   private final Map<GroupId, Map<NodeId, List<String>>> peersByGroup = new HashMap<>();
   private final Map<PeerHello, PeerDialer> dialers = new HashMap<>();
 
-  /**
-   * Creates a transport, which the host starts and closes.
-   *
-   * @param listenAddress the {@code host:port} at which peers and clients reach this host
-   */
+  /// Creates a transport, which the host starts and closes.
+  ///
+  /// @param listenAddress the `host:port` at which peers and clients reach this host
   public StreamTransport(Network network, String listenAddress) {
     this(network, listenAddress, ConnectionRunner::daemon);
   }
@@ -156,7 +151,7 @@ public final class StreamTransport implements Transport, ClientTransportProvider
     updateDialers(group);
   }
 
-  /** Starts and stops dialers, so that an open group has two for each peer with an address. */
+  /// Starts and stops dialers, so that an open group has two for each peer with an address.
   private void updateDialers(GroupId group) {
     Map<NodeId, List<String>> peers =
         routes.isOpen(group) ? peersByGroup.getOrDefault(group, Map.of()) : Map.of();

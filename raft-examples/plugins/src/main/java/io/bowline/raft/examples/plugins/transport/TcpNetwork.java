@@ -8,13 +8,13 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 
-/** Byte streams over TCP, without TLS or authentication. */
+/// Byte streams over TCP, without TLS or authentication.
 public final class TcpNetwork implements Network {
   private static final int CONNECT_TIMEOUT_MILLIS = 3_000;
 
   private final boolean loopbackOnly;
 
-  /** Creates a network that listens only on loopback addresses. */
+  /// Creates a network that listens only on loopback addresses.
   public TcpNetwork() {
     this(true);
   }
@@ -23,10 +23,8 @@ public final class TcpNetwork implements Network {
     this.loopbackOnly = loopbackOnly;
   }
 
-  /**
-   * Returns a network that listens on any address. Everyone who can reach that address can read,
-   * change and destroy the replicated state.
-   */
+  /// Returns a network that listens on any address. Everyone who can reach that address can read,
+  /// change and destroy the replicated state.
   public static TcpNetwork trusted() {
     return new TcpNetwork(false);
   }

@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs each reason at most once a minute, because a refused peer keeps retrying. Thread-safe. */
+/// Logs each reason at most once a minute, because a refused peer keeps retrying. Thread-safe.
 final class WarningLog {
   private static final Logger LOG = LoggerFactory.getLogger(WarningLog.class);
   private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);

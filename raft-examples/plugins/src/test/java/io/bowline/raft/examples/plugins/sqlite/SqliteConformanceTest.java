@@ -16,10 +16,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Runs the storage kit on real files. SQLite does not write through {@code Disk}, so the kit skips
- * its tests of power cuts and I/O errors.
- */
+/// Runs the storage kit on real files. SQLite does not write through `Disk`, so the kit skips its
+/// tests of power cuts and I/O errors.
 @Tag("slow")
 class SqliteConformanceTest extends StorageConformance {
   @TempDir private Path root;
@@ -38,7 +36,7 @@ class SqliteConformanceTest extends StorageConformance {
     private final List<RaftStorage> opened = new ArrayList<>();
     private Path directory = newDirectory();
 
-    /** Returns a provider that records each storage, because the kit leaves many of them open. */
+    /// Returns a provider that records each storage, because the kit leaves many of them open.
     @Override
     public StorageProvider process() {
       StorageProvider provider = new SqliteStorageProvider(directory);
@@ -64,7 +62,7 @@ class SqliteConformanceTest extends StorageConformance {
       return true;
     }
 
-    /** Continues with a copy of the open files, which is what a killed process leaves behind. */
+    /// Continues with a copy of the open files, which is what a killed process leaves behind.
     @Override
     public void killProcess() {
       Path copy = newDirectory();

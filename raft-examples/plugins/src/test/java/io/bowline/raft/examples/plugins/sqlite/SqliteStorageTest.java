@@ -25,7 +25,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests what the storage kit cannot see: SQLite's settings, its errors and corrupt rows. */
+/// Tests what the storage kit cannot see: SQLite's settings, its errors and corrupt rows.
 class SqliteStorageTest {
   private static final ClusterId CLUSTER = ClusterId.of("c");
   private static final GroupId GROUP = GroupId.of("g");
@@ -169,7 +169,7 @@ class SqliteStorageTest {
     storage.append(List.of(batches), 0, failure -> assertThat(failure).isNull());
   }
 
-  /** Appends in small transactions, which keep the write-ahead log small. */
+  /// Appends in small transactions, which keep the write-ahead log small.
   private static void appendEntries(RaftStorage storage, int count) {
     for (long first = 1; first <= count; first += 2_000) {
       LongStream indexes = LongStream.range(first, first + 2_000);

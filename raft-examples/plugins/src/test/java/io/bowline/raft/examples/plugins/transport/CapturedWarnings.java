@@ -10,7 +10,7 @@ import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.slf4j.LoggerFactory;
 
-/** Collects the warnings that all transports log during one test. Thread-safe. */
+/// Collects the warnings that all transports log during one test. Thread-safe.
 final class CapturedWarnings implements BeforeEachCallback, AfterEachCallback {
   private final Logger logger = (Logger) LoggerFactory.getLogger(WarningLog.class);
   private final ListAppender<ILoggingEvent> appender = new ListAppender<>();

@@ -6,7 +6,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Runs the transport conformance tests over TCP. Those for host messages are skipped. */
+/// Runs the transport conformance tests over TCP. Those for host messages are skipped.
 class StreamTransportConformanceTest extends TransportConformance {
   @RegisterExtension final CapturedWarnings warnings = new CapturedWarnings();
 

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Tests the limits and errors that the conformance tests leave to each transport. */
+/// Tests the limits and errors that the conformance tests leave to each transport.
 class StreamTransportTest {
   private static final ClusterId CLUSTER = ClusterId.of("test");
   private static final ClientRequest QUERY =
@@ -183,7 +183,7 @@ class StreamTransportTest {
     assertThat(sink.checkReplySize(WireCodec.MAX_BYTES)).isInstanceOf(Refusal.Invalid.class);
   }
 
-  /** Closing an {@code SSLSocket} blocks in this way while a write to it is blocked. */
+  /// Closing an `SSLSocket` blocks in this way while a write to it is blocked.
   @Test
   void blockedCloseStopsNeitherTimerNorSender() throws Exception {
     ConnectionRunner runner = new ConnectionRunner(new WarningLog(), ConnectionRunner::daemon);
@@ -218,7 +218,7 @@ class StreamTransportTest {
     return opened.get(30, SECONDS);
   }
 
-  /** Each host has an accepting thread, and two threads for each of the two connections. */
+  /// Each host has an accepting thread, and two threads for each of the two connections.
   @ParameterizedTest
   @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10})
   void peersConnectAfterOneThreadFailsToStart(int failingThread) throws IOException {
@@ -255,7 +255,7 @@ class StreamTransportTest {
     return connection;
   }
 
-  /** A stream on which every call blocks, until it thaws. */
+  /// A stream on which every call blocks, until it thaws.
   private static final class FrozenStream implements Network.Stream {
     final CompletableFuture<?> writing = new CompletableFuture<>();
     final CompletableFuture<?> closing = new CompletableFuture<>();
@@ -285,12 +285,12 @@ class StreamTransportTest {
     }
   }
 
-  /** A host that sends one message on each link that it dials, and answers nothing. */
+  /// A host that sends one message on each link that it dials, and answers nothing.
   private static final class SilentHost implements TransportHandler {
     final CompletableFuture<ReplySink> sink = new CompletableFuture<>();
     final Set<GroupLink> greetedLinks = ConcurrentHashMap.newKeySet();
 
-    /** The host reads no further request until this completes. */
+    /// The host reads no further request until this completes.
     volatile CompletableFuture<?> resume = CompletableFuture.completedFuture(null);
 
     @Override
@@ -319,7 +319,7 @@ class StreamTransportTest {
     public void received(GroupId group, Peer from, Message message) {}
   }
 
-  /** Records a connection's events. */
+  /// Records a connection's events.
   private record Client(ClusterId expectedCluster, BlockingQueue<Object> events)
       implements ClientTransport.Listener {
     Client(ClusterId expectedCluster) {

@@ -14,11 +14,9 @@ import java.nio.file.Path;
 import java.util.function.Function;
 import org.slf4j.LoggerFactory;
 
-/**
- * A server or client process: {@code SYSTEM PORTS KEYS ETCD CERTIFICATES}, followed by {@code
- * NUMBER DIRECTORY} for a server. It answers the commands of a {@link Deployment}, and exits when
- * its input closes.
- */
+/// A server or client process: `SYSTEM PORTS KEYS ETCD CERTIFICATES`, followed by `NUMBER
+/// DIRECTORY` for a server. It answers the commands of a [Deployment], and exits when its input
+/// closes.
 final class ChildMain {
   private ChildMain() {}
 

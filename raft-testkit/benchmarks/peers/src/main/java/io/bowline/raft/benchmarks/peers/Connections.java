@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Clients with their own connections. They stay open between windows, until the process exits. */
+/// Clients with their own connections. They stay open between windows, until the process exits.
 final class Connections {
   private final Adapter adapter;
   private final Endpoints endpoints;
@@ -19,7 +19,7 @@ final class Connections {
     this.endpoints = endpoints;
   }
 
-  /** Returns clients that have each made one write of this size, or one read if it is 0. */
+  /// Returns clients that have each made one write of this size, or one read if it is 0.
   List<Client> open(int count, int bytes) throws Exception {
     if (clients.size() < count) {
       // Connect one at a time, because a cold server cannot answer all handshakes in time.

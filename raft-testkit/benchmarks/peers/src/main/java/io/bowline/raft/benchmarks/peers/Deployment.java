@@ -23,15 +23,13 @@ import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/**
- * The three server processes and the client process of one system. Each system has its own client
- * JVM, so that it has its own libraries and its own JIT profile.
- *
- * <p>A deployment stays up while others are measured. After each load it waits for its background
- * work to end, so that this work does not slow the next system. Some of a store's work never ends,
- * such as scrubbing, so a store's processes are also suspended until its next window. The JIT
- * compilers cannot work meanwhile, so a store warms up again before each window.
- */
+/// The three server processes and the client process of one system. Each system has its own client
+/// JVM, so that it has its own libraries and its own JIT profile.
+///
+/// A deployment stays up while others are measured. After each load it waits for its background
+/// work to end, so that this work does not slow the next system. Some of a store's work never ends,
+/// such as scrubbing, so a store's processes are also suspended until its next window. The JIT
+/// compilers cannot work meanwhile, so a store warms up again before each window.
 final class Deployment implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final int KEYS_PER_STEP = 100_000;
@@ -39,19 +37,19 @@ final class Deployment implements AutoCloseable {
   private static final int WARM_UP_RATE = 2_000;
   private static final int STALLED_RATE = 500;
 
-  /** Below this many busy cores, the JIT compilers or the processes count as quiet. */
+  /// Below this many busy cores, the JIT compilers or the processes count as quiet.
   private static final double QUIET_CORES = 0.2;
 
-  /** One quiet step proves little, because the load may have stalled. */
+  /// One quiet step proves little, because the load may have stalled.
   private static final int QUIET_STEPS = 2;
 
   private static final double SETTLE_STEP_SECONDS = 0.15;
   private static final int MAX_SETTLE_STEPS = 60;
 
-  /** Time for a resumed store to run its overdue timers, and to begin an election. */
+  /// Time for a resumed store to run its overdue timers, and to begin an election.
   private static final double RESUME_SECONDS = 0.3;
 
-  /** The longest that a resumed store warms up, and the length of each step. */
+  /// The longest that a resumed store warms up, and the length of each step.
   private static final double MAX_REWARM_SECONDS = 10;
 
   private static final double REWARM_STEP_SECONDS = 1;
@@ -59,7 +57,7 @@ final class Deployment implements AutoCloseable {
   final Peer system;
   private final Path directory;
 
-  /** The servers, and then the client. */
+  /// The servers, and then the client.
   private final List<NodeProcess> processes = new ArrayList<>();
 
   private volatile boolean suspended;
@@ -69,11 +67,9 @@ final class Deployment implements AutoCloseable {
     this.directory = directory.toAbsolutePath();
   }
 
-  /**
-   * Starts the processes and waits until the system serves.
-   *
-   * @param libraries class path entries that precede this process's
-   */
+  /// Starts the processes and waits until the system serves.
+  ///
+  /// @param libraries class path entries that precede this process's
   void start(List<String> jvmFlags, List<Path> libraries, int keys, String etcd)
       throws IOException {
     List<String> flags = new ArrayList<>(jvmFlags);
@@ -114,13 +110,11 @@ final class Deployment implements AutoCloseable {
     }
   }
 
-  /**
-   * Cycles through all workloads, because code that was compiled for one is compiled again when
-   * another begins.
-   *
-   * @param progress receives a description of each step
-   * @return whether the JIT compilers became quiet in time
-   */
+  /// Cycles through all workloads, because code that was compiled for one is compiled again when
+  /// another begins.
+  ///
+  /// @param progress receives a description of each step
+  /// @return whether the JIT compilers became quiet in time
   boolean warmUp(List<Workload> workloads, double maxSeconds, Consumer<String> progress)
       throws IOException {
     boolean isWarm =
@@ -129,7 +123,7 @@ final class Deployment implements AutoCloseable {
     return isWarm;
   }
 
-  /** Runs unmeasured load in steps, and returns whether the JIT compilers became quiet in time. */
+  /// Runs unmeasured load in steps, and returns whether the JIT compilers became quiet in time.
   private boolean runUntilCompiled(
       List<Workload> workloads,
       long perSecond,
@@ -153,12 +147,10 @@ final class Deployment implements AutoCloseable {
     return quietSteps == QUIET_STEPS;
   }
 
-  /**
-   * Measures one window. Only a paced workload uses {@code perSecond}.
-   *
-   * <p>Every store first runs the workload unmeasured, because a short window right after a resume
-   * would also measure the JIT compilers.
-   */
+  /// Measures one window. Only a paced workload uses `perSecond`.
+  ///
+  /// Every store first runs the workload unmeasured, because a short window right after a resume
+  /// would also measure the JIT compilers.
   Window measure(Workload workload, int round, double seconds, long perSecond) throws IOException {
     resume();
     setResting(false);
@@ -204,7 +196,7 @@ final class Deployment implements AutoCloseable {
         caller, "do=run workload=" + workload + " seconds=" + seconds + " rate=" + perSecond);
   }
 
-  /** Runs for whole periods, so that every window has the same share of stalls. */
+  /// Runs for whole periods, so that every window has the same share of stalls.
   private Report runWithStalls(double minSeconds) throws IOException {
     double period = StallingDisk.PERIOD_MILLIS / 1e3;
     askServers("do=stall enabled=true");
@@ -240,12 +232,10 @@ final class Deployment implements AutoCloseable {
     return usage();
   }
 
-  /**
-   * The work of one server.
-   *
-   * @param leads false if the system's servers do not report it
-   * @param cpuSeconds without JIT compilation
-   */
+  /// The work of one server.
+  ///
+  /// @param leads false if the system's servers do not report it
+  /// @param cpuSeconds without JIT compilation
   private record Work(
       boolean leads, double cpuSeconds, long systemCalls, long appends, long entries) {
     Work since(Work before) {
@@ -258,7 +248,7 @@ final class Deployment implements AutoCloseable {
     }
   }
 
-  /** The work of each server so far, and the CPU time of all JIT compilers. */
+  /// The work of each server so far, and the CPU time of all JIT compilers.
   private record Usage(long atNanos, List<Work> servers, double compilerSeconds) {
     double compilerCoresSince(Usage before) {
       return (compilerSeconds - before.compilerSeconds) * 1e9 / (atNanos - before.atNanos);
@@ -293,7 +283,7 @@ final class Deployment implements AutoCloseable {
     return new Usage(System.nanoTime(), servers, compilers);
   }
 
-  /** Measures the CPUs that the resting processes take from the other systems. */
+  /// Measures the CPUs that the resting processes take from the other systems.
   double idleCores() throws IOException {
     double before = cpuSeconds();
     Sleeper.seconds(1);
@@ -316,7 +306,7 @@ final class Deployment implements AutoCloseable {
     return sum;
   }
 
-  /** Returns the process, and the etcd that it has started. */
+  /// Returns the process, and the etcd that it has started.
   private List<Long> pids(int number) {
     long pid = processes.get(number).pid();
     Stream<ProcessHandle> etcd =
@@ -324,7 +314,7 @@ final class Deployment implements AutoCloseable {
     return Stream.concat(Stream.of(pid), etcd.map(ProcessHandle::pid)).toList();
   }
 
-  /** Suspends a store until the next {@link #measure}. */
+  /// Suspends a store until the next [#measure].
   void suspend() throws IOException {
     if (system.isStore()) {
       suspended = true;
@@ -351,7 +341,7 @@ final class Deployment implements AutoCloseable {
     }
   }
 
-  /** Signals all processes and their children at once, so that none misses the others. */
+  /// Signals all processes and their children at once, so that none misses the others.
   private void signal(String name) throws IOException {
     List<String> command = new ArrayList<>(List.of("kill", "-" + name));
     for (NodeProcess process : processes) {
@@ -364,9 +354,7 @@ final class Deployment implements AutoCloseable {
     }
   }
 
-  /**
-   * Lets suspended processes run again, because they cannot notice that their parent has exited.
-   */
+  /// Lets suspended processes run again, because they cannot notice that their parent has exited.
   void release() {
     if (suspended) {
       suspended = false;
@@ -401,7 +389,7 @@ final class Deployment implements AutoCloseable {
         number < Endpoints.SERVERS ? "n" + (number + 1) + ".log" : "client.log");
   }
 
-  /** Stops the processes and deletes their data, which can take gigabytes. The logs remain. */
+  /// Stops the processes and deletes their data, which can take gigabytes. The logs remain.
   @Override
   public void close() throws IOException {
     release();

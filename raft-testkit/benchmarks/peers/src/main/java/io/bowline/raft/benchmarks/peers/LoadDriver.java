@@ -26,20 +26,18 @@ import java.util.function.Supplier;
 import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
-/**
- * Generates the load in a system's client process, or in a server's. After every load it checks
- * that the replicated state counts each acknowledged write, that each read of a counter returned
- * the current count, and that the watchers received each change once.
- */
+/// Generates the load in a system's client process, or in a server's. After every load it checks
+/// that the replicated state counts each acknowledged write, that each read of a counter returned
+/// the current count, and that the watchers received each change once.
 final class LoadDriver {
   private static final double TIMEOUT_SECONDS = 60;
 
-  /** The unmeasured load before a window, as a share of the window's length. */
+  /// The unmeasured load before a window, as a share of the window's length.
   private static final double LEAD_IN = 0.2;
 
   private static final Duration PACER_TICK = Duration.ofMillis(1);
 
-  /** etcd accepts at most 128 operations in a transaction. */
+  /// etcd accepts at most 128 operations in a transaction.
   private static final int KEYS_PER_BATCH = 128;
 
   private static final int OUTSTANDING_BATCHES = 8;
@@ -49,7 +47,7 @@ final class LoadDriver {
   private static final double RETRY_SECONDS = 0.01;
   private static final Outcome<Long> FAILURE = new Outcome.Unknown<>("the call threw");
 
-  /** Keeps its threads between windows, so that a window does not pay for starting them. */
+  /// Keeps its threads between windows, so that a window does not pay for starting them.
   private static final Executor THREADS =
       Executors.newFixedThreadPool(
           Workload.THREADS_WRITE.outstanding,
@@ -62,7 +60,7 @@ final class LoadDriver {
   private final LongAdder acknowledged = new LongAdder();
   private final LongAdder failed = new LongAdder();
 
-  /** The writes among the reads of a mixed workload. They bound the count that a read may see. */
+  /// The writes among the reads of a mixed workload. They bound the count that a read may see.
   private final LongAdder mixedWritesStarted = new LongAdder();
 
   private final LongAdder mixedWritesAcknowledged = new LongAdder();
@@ -72,7 +70,7 @@ final class LoadDriver {
     this.connections = connections;
   }
 
-  /** Runs a command. A failure ends the process, and leaves the cause in its log. */
+  /// Runs a command. A failure ends the process, and leaves the cause in its log.
   String handle(Report command) {
     try {
       return switch (command.text("do")) {
@@ -85,7 +83,7 @@ final class LoadDriver {
     }
   }
 
-  /** Retries, because the system may be electing a leader. */
+  /// Retries, because the system may be electing a leader.
   private long applied() throws Exception {
     for (long began = System.nanoTime(); ; Sleeper.seconds(0.2)) {
       try {
@@ -205,7 +203,7 @@ final class LoadDriver {
         });
   }
 
-  /** A read must see every write acknowledged before it began, and none that began after it. */
+  /// A read must see every write acknowledged before it began, and none that began after it.
   private CompletableFuture<Outcome<Long>> checkedRead(Client caller, long initialCount) {
     long lowest = initialCount + mixedWritesAcknowledged.sum();
     return caller

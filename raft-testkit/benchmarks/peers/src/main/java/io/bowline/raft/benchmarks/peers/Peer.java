@@ -17,7 +17,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
-/** A system in the comparison. Systems of the same kind run at the same time, in this order. */
+/// A system in the comparison. Systems of the same kind run at the same time, in this order.
 enum Peer {
   BOWLINE("Bowline", Kind.COUNTER),
   BASELINE("Bowline baseline", Kind.COUNTER),
@@ -36,13 +36,13 @@ enum Peer {
   BANK_BASELINE("Bank baseline", Kind.BANK),
   ETCD_TLS("etcd with TLS", Kind.BANK);
 
-  /** The service that a system provides. */
+  /// The service that a system provides.
   enum Kind {
     COUNTER,
     METADATA,
     BANK;
 
-    /** The system that the others of this kind are compared with. */
+    /// The system that the others of this kind are compared with.
     Peer reference() {
       return switch (this) {
         case COUNTER -> Peer.BOWLINE;
@@ -60,12 +60,12 @@ enum Peer {
     this.kind = kind;
   }
 
-  /** Whether the system stores keys, and is not a counter. */
+  /// Whether the system stores keys, and is not a counter.
   boolean isStore() {
     return kind != Kind.COUNTER;
   }
 
-  /** Whether the system is its kind's reference, on the Bowline version of {@code --baseline}. */
+  /// Whether the system is its kind's reference, on the Bowline version of `--baseline`.
   boolean isBaseline() {
     return this == BASELINE || this == BANK_BASELINE;
   }

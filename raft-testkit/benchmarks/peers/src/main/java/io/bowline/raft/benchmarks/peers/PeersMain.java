@@ -25,13 +25,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 
-/**
- * The comparison. It starts and warms up each system once, and then alternates short windows
- * between them, so that all see the same machine. The counters run first, and then the stores.
- *
- * <p>A system that fails or loses a write is left out of the remaining windows, and makes the exit
- * code 1. So does a regression against {@code --baseline}. A missed target does not.
- */
+/// The comparison. It starts and warms up each system once, and then alternates short windows
+/// between them, so that all see the same machine. The counters run first, and then the stores.
+///
+/// A system that fails or loses a write is left out of the remaining windows, and makes the exit
+/// code 1. So does a regression against `--baseline`. A missed target does not.
 @Command(name = "peers", description = "Compares Bowline with other systems on this machine.")
 final class PeersMain extends Benchmark {
   @Option(
@@ -246,7 +244,7 @@ final class PeersMain extends Benchmark {
     System.err.printf("%2d:%02d %s: %s%n", elapsed / 60, elapsed % 60, system.title, message);
   }
 
-  /** Returns the class path entries that replace this build's in the system's processes. */
+  /// Returns the class path entries that replace this build's in the system's processes.
   @SuppressWarnings("MixedMutabilityReturnType") // callers only read the list
   private List<Path> libraries(Peer system) {
     if (system == Peer.JRAFT) {

@@ -12,11 +12,9 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
-/**
- * Collects the windows, and prints them as tables. A figure is the median over the rounds, with the
- * lowest and highest value. A ratio compares windows of the same round, so that a drift in the
- * machine's speed affects both sides.
- */
+/// Collects the windows, and prints them as tables. A figure is the median over the rounds, with
+/// the lowest and highest value. A ratio compares windows of the same round, so that a drift in the
+/// machine's speed affects both sides.
 final class Results {
   private static final Set<Peer> RAFT_PEERS =
       EnumSet.of(Peer.RATIS_EAGER, Peer.RATIS, Peer.RATIS_BATCHED, Peer.JRAFT, Peer.AERON);
@@ -31,13 +29,13 @@ final class Results {
     windows.add(window);
   }
 
-  /** Returns the system's median rate, or 0 if it was not measured. */
+  /// Returns the system's median rate, or 0 if it was not measured.
   double rate(Peer system, Workload workload) {
     List<Window> all = of(system, workload);
     return all.isEmpty() ? 0 : median(all, Window::rate);
   }
 
-  /** Prints the figures of the systems of one kind. */
+  /// Prints the figures of the systems of one kind.
   void printFigures(Peer.Kind kind) {
     Peer own = kind.reference();
     System.out.printf(
@@ -82,7 +80,7 @@ final class Results {
             .noneMatch(other -> other.isRatis() && rate(other, workload) > rate(system, workload));
   }
 
-  /** Prints the targets whose systems were measured. */
+  /// Prints the targets whose systems were measured.
   void printTargets() {
     System.out.printf("%n| Measure | Ratio | Target | |%n|---|--:|--:|---|%n");
     for (Workload workload : Peer.BANK.workloads()) {
@@ -123,10 +121,8 @@ final class Results {
     }
   }
 
-  /**
-   * Returns the workloads that were too slow against the baseline in every round. With five rounds,
-   * noise alone does that to an acceptable workload at most once in 32 comparisons.
-   */
+  /// Returns the workloads that were too slow against the baseline in every round. With five
+  /// rounds, noise alone does that to an acceptable workload at most once in 32 comparisons.
   List<String> regressions() {
     List<String> titles = new ArrayList<>();
     for (Peer baseline : BASELINES) {

@@ -2,12 +2,10 @@ package io.bowline.raft.benchmarks.peers;
 
 import io.bowline.raft.benchmarks.peers.adapter.KeySpace;
 
-/**
- * The load during a window. A paced workload sends at a fixed rate, without waiting for replies.
- */
+/// The load during a window. A paced workload sends at a fixed rate, without waiting for replies.
 enum Workload {
   SMALL_1("32 B x 1", 32, 1),
-  /** As many outstanding writes as each of 64 groups has in {@link #SMALL_1024}. */
+  /// As many outstanding writes as each of 64 groups has in [#SMALL_1024].
   SMALL_16("32 B x 16", 32, 16),
   SMALL_64("32 B x 64", 32, 64),
   SMALL_1024("32 B x 1,024", 32, 1_024),
@@ -36,26 +34,26 @@ enum Workload {
   DEPOSIT_1024("deposits x 1,024", Long.BYTES, 1_024),
   DEPOSIT_CONNECTIONS("deposits, 64 connections", Long.BYTES, 64, Shape.CONNECTIONS);
 
-  /** The source of the outstanding calls. */
+  /// The source of the outstanding calls.
   enum Shape {
-    /** One client sends all calls, so it can put many into one message. */
+    /// One client sends all calls, so it can put many into one message.
     ONE_CLIENT,
-    /** Each outstanding call has a client with its own connection. */
+    /// Each outstanding call has a client with its own connection.
     CONNECTIONS,
-    /** Each outstanding call blocks a platform thread in the leader's process. */
+    /// Each outstanding call blocks a platform thread in the leader's process.
     THREADS,
-    /** Each outstanding call blocks a virtual thread in the leader's process. */
+    /// Each outstanding call blocks a virtual thread in the leader's process.
     VIRTUAL_THREADS,
-    /** Each outstanding call blocks a virtual thread in a follower's process, on one client. */
+    /// Each outstanding call blocks a virtual thread in a follower's process, on one client.
     FOLLOWER_THREADS
   }
 
   final String title;
 
-  /** The size of a write, or 0 if the workload only reads. */
+  /// The size of a write, or 0 if the workload only reads.
   final int bytes;
 
-  /** The calls in flight, or 0 if the workload is paced. */
+  /// The calls in flight, or 0 if the workload is paced.
   final int outstanding;
 
   final Shape shape;

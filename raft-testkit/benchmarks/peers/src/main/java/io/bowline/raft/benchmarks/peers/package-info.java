@@ -1,4 +1,4 @@
-/** Compares Bowline with other replicated systems on one machine. */
+/// Compares Bowline with other replicated systems on one machine.
 @NullMarked
 package io.bowline.raft.benchmarks.peers;
 

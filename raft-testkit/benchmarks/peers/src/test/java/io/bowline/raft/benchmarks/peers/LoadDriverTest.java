@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 class LoadDriverTest {
-  /** A counter whose writes add {@code step}, and whose reads lag by {@code lag}. */
+  /// A counter whose writes add `step`, and whose reads lag by `lag`.
   private record Counter(AtomicLong count, int step, int lag) implements Client {
     Counter(int step, int lag) {
       this(new AtomicLong(), step, lag);

@@ -20,7 +20,7 @@ import javax.crypto.spec.PBEParameterSpec;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 
-/** Reads the input as a PEM or DER file with a private key, and as one with certificates. */
+/// Reads the input as a PEM or DER file with a private key, and as one with certificates.
 public final class CredentialTarget implements FuzzTarget {
   private static final char[] PASSWORD = "secret".toCharArray();
 

@@ -21,28 +21,24 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/**
- * The folder {@code disaster+CODE}, in which one plan keeps a log directory's old files and its own
- * progress. It lies inside that directory, which may be a mount point.
- *
- * <p>A subfolder gets its final name when its content is complete and durable: {@code moving}
- * becomes {@code old}, and {@code work/log} becomes {@code new}. Those names are the only record of
- * the progress, and every step can be repeated.
- *
- * @param code the checksum of the plan
- */
+/// The folder `disaster+CODE`, in which one plan keeps a log directory's old files and its own
+/// progress. It lies inside that directory, which may be a mount point.
+///
+/// A subfolder gets its final name when its content is complete and durable: `moving` becomes
+/// `old`, and `work/log` becomes `new`. Those names are the only record of the progress, and every
+/// step can be repeated.
+///
+/// @param code the checksum of the plan
 record ApplyFolder(Disk disk, Path directory, String code) {
-  /** No group ID contains a plus sign, so the name is also free among a host's databases. */
+  /// No group ID contains a plus sign, so the name is also free among a host's databases.
   static final String PREFIX = "disaster+";
 
   private static final String IDENTITY = "identity";
   private static final String RECORD = "record";
   private static final int MAX_RECORD_BYTES = 64 << 20;
 
-  /**
-   * The library's files besides the identity. An application's files stay where they are. The
-   * journal of a rebuild goes first, because a node reads it even before the identity.
-   */
+  /// The library's files besides the identity. An application's files stay where they are. The
+  /// journal of a rebuild goes first, because a node reads it even before the identity.
   private static final List<String> OLD_FILES =
       Stream.of(
               List.of(DirectoryFiles.SET_ASIDE, "identity.bootstrap"),
@@ -52,19 +48,17 @@ record ApplyFolder(Disk disk, Path directory, String code) {
           .flatMap(List::stream)
           .toList();
 
-  /**
-   * What a later report must know about the plan.
-   *
-   * @param earlierPlans the codes of the plans that were begun here before this one
-   * @param movedGroups the groups whose old logs the new directory lacks
-   */
+  /// What a later report must know about the plan.
+  ///
+  /// @param earlierPlans the codes of the plans that were begun here before this one
+  /// @param movedGroups the groups whose old logs the new directory lacks
   record Summary(
       Directory owner,
       List<String> earlierPlans,
       Set<GroupId> movedGroups,
       List<Replacement> replacements) {}
 
-  /** Returns the folders that hold all old files of some plan. */
+  /// Returns the folders that hold all old files of some plan.
   static List<ApplyFolder> findAll(Disk disk, Path directory) throws IOException {
     List<ApplyFolder> found = new ArrayList<>();
     for (String name : disk.list(directory)) {
@@ -98,7 +92,7 @@ record ApplyFolder(Disk disk, Path directory, String code) {
     return path().resolve("work");
   }
 
-  /** Returns where the new directory is built. */
+  /// Returns where the new directory is built.
   Path workingLog() {
     return work().resolve("log");
   }
@@ -111,18 +105,18 @@ record ApplyFolder(Disk disk, Path directory, String code) {
     return disk.exists(newFiles());
   }
 
-  /** Returns whether every file of the new directory has been moved into place. */
+  /// Returns whether every file of the new directory has been moved into place.
   boolean isInstalled() throws IOException {
     return isBuilt() && EmptyDirectoryCheck.findData(disk, newFiles()).isEmpty();
   }
 
-  /** Returns the size of the library's files in a log directory. */
+  /// Returns the size of the library's files in a log directory.
   static long bytesOfLog(Disk disk, Path directory) throws IOException {
     return FileTrees.bytes(disk, directory.resolve("log"))
         + FileTrees.bytes(disk, directory.resolve("snapshots"));
   }
 
-  /** Writes the summary, and copies the identity file, because the fence will replace it. */
+  /// Writes the summary, and copies the identity file, because the fence will replace it.
   void prepare(Summary summary, String plan) throws IOException {
     List<String> lines = new ArrayList<>();
     lines.add(ReportFormat.format(summary.owner()));
@@ -156,7 +150,7 @@ record ApplyFolder(Disk disk, Path directory, String code) {
         lines.stream().skip(2).map(ReportFormat::parseReplacement).toList());
   }
 
-  /** Moves the old files into this folder. The directory must be fenced. */
+  /// Moves the old files into this folder. The directory must be fenced.
   void moveOldFiles() throws IOException {
     // An interrupted call may have left the fence unsynced.
     disk.syncDirectory(directory);
@@ -164,7 +158,7 @@ record ApplyFolder(Disk disk, Path directory, String code) {
     WholeFile.publish(disk, movingFiles(), oldFiles());
   }
 
-  /** Deletes what an interrupted build has left, and creates an empty {@link #workingLog}. */
+  /// Deletes what an interrupted build has left, and creates an empty [#workingLog].
   void beginBuild() throws IOException {
     disk.syncDirectory(path());
     FileTrees.delete(disk, work());
@@ -175,7 +169,7 @@ record ApplyFolder(Disk disk, Path directory, String code) {
     WholeFile.publish(disk, workingLog(), newFiles());
   }
 
-  /** Moves the new files into the directory, and then lifts the fence. */
+  /// Moves the new files into the directory, and then lifts the fence.
   void install() throws IOException {
     FileTrees.delete(disk, work());
     List<String> names = new ArrayList<>(disk.list(newFiles()));

@@ -32,9 +32,9 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Verifies backups and archives, and describes them as the sources of one directory. */
+/// Verifies backups and archives, and describes them as the sources of one directory.
 final class BackupReader {
-  /** These files may be on a read-only mount, and never use a node's custom disk. */
+  /// These files may be on a read-only mount, and never use a node's custom disk.
   private final ReadErrorRecorder disk = new ReadErrorRecorder(FileDisk.forReading());
 
   private final Directory directory;
@@ -81,7 +81,7 @@ final class BackupReader {
     return Source.blank(kind, directory, group, path.toString(), Set.of(Flag.UNREADABLE));
   }
 
-  /** Reads an archiver's directory, or one of its folders. */
+  /// Reads an archiver's directory, or one of its folders.
   List<Source> readArchive(Path archive) throws IOException {
     List<Source> sources = new ArrayList<>();
     Map<GroupId, List<Archive>> groups = new TreeMap<>();
@@ -120,7 +120,7 @@ final class BackupReader {
     }
   }
 
-  /** Describes the newest intact backup, and the intact entries that continue it. */
+  /// Describes the newest intact backup, and the intact entries that continue it.
   private Source readFolder(Archive folder) throws IOException {
     if (folder.hasDiverged()) {
       problems.accept(folder + " is unusable: the group continued with another history");

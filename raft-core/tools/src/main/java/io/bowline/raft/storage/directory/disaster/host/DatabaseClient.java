@@ -22,36 +22,34 @@ import java.util.function.Consumer;
 import java.util.spi.ToolProvider;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Calls the program that reads databases with the service's own libraries. {@code DatabaseProgram}
- * is the other side, and describes the protocol.
- */
+/// Calls the program that reads databases with the service's own libraries. `DatabaseProgram` is
+/// the other side, and describes the protocol.
 public final class DatabaseClient {
   private static final String RESULT = "bowline-database-1 ";
 
-  /** Keeps a command line far below the operating system's limit. */
+  /// Keeps a command line far below the operating system's limit.
   private static final int MAX_DATABASES_PER_CALL = 500;
 
-  /** Longer than the result for the largest membership. */
+  /// Longer than the result for the largest membership.
   private static final int MAX_LINE_LENGTH = 8 << 20;
 
   private final @Nullable ToolProvider program;
   private final Consumer<String> progress;
 
-  /** Without a program, any call that must read a database is refused. */
+  /// Without a program, any call that must read a database is refused.
   public DatabaseClient(@Nullable ToolProvider program, Consumer<String> progress) {
     this.program = program;
     this.progress = progress;
   }
 
-  /** The program's result for one database. */
+  /// The program's result for one database.
   record Description(String path, String result) {
-    /** Returns why the database is corrupt, or null if it is not. */
+    /// Returns why the database is corrupt, or null if it is not.
     @Nullable String problem() {
       return result.startsWith("unusable ") ? path + " is " + result : null;
     }
 
-    /** {@code isMarked} says whether the database's log has a restore marker. */
+    /// `isMarked` says whether the database's log has a restore marker.
     Source toSource(Directory directory, GroupId group, Set<Flag> place, boolean isMarked) {
       Set<Flag> flags = EnumSet.noneOf(Flag.class);
       flags.addAll(place);
@@ -81,7 +79,7 @@ public final class DatabaseClient {
     }
   }
 
-  /** Reads every row of the databases, and describes them in order. */
+  /// Reads every row of the databases, and describes them in order.
   List<Description> describe(List<Path> databases) throws IOException {
     List<Description> all = new ArrayList<>();
     for (int start = 0; start < databases.size(); start += MAX_DATABASES_PER_CALL) {
@@ -95,7 +93,7 @@ public final class DatabaseClient {
     return all;
   }
 
-  /** {@code initial} is needed only if the database does not record its settings. */
+  /// `initial` is needed only if the database does not record its settings.
   void backUp(Path database, Path backup, @Nullable GroupSettings initial) throws IOException {
     List<String> arguments = new ArrayList<>(List.of(database.toString(), backup.toString()));
     if (initial != null) {
@@ -130,7 +128,7 @@ public final class DatabaseClient {
     return output.results;
   }
 
-  /** Separates the results from the program's progress and log, which the operator sees. */
+  /// Separates the results from the program's progress and log, which the operator sees.
   private final class Output extends Writer {
     private final List<String> results = new ArrayList<>();
     private final StringBuilder line = new StringBuilder();

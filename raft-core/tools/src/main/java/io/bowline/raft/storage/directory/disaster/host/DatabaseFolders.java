@@ -15,34 +15,32 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Finds and renames the databases of one log directory. A plan moves an old database to {@code
- * ROOT/disaster+CODE/databases/GROUP}, which is on the same volume.
- */
+/// Finds and renames the databases of one log directory. A plan moves an old database to
+/// `ROOT/disaster+CODE/databases/GROUP`, which is on the same volume.
 final class DatabaseFolders {
   private static final Pattern GROUP_ID = Pattern.compile("[\\w.-]{1,63}");
 
-  /** A database. {@code plan} is the code of the plan that moved it aside, or null. */
+  /// A database. `plan` is the code of the plan that moved it aside, or null.
   record Found(GroupId group, Path path, @Nullable String plan) {}
 
   private final Disk disk;
   private final Directory directory;
   private final Path root;
 
-  /** The directory must have databases. */
+  /// The directory must have databases.
   DatabaseFolders(Disk disk, Directory directory) {
     this.disk = disk;
     this.directory = directory;
     this.root = Path.of(Directory.rootOf(Objects.requireNonNull(directory.databases())));
   }
 
-  /** Returns whether the path is a file, or a directory that holds more than a volume's own. */
+  /// Returns whether the path is a file, or a directory that holds more than a volume's own.
   static boolean holdsFiles(Disk disk, Path path) throws IOException {
     return FileTrees.leadsToFile(path)
         || list(disk, path).stream().anyMatch(name -> !name.equals("lost+found"));
   }
 
-  /** A {@code FileDisk} lists no symbolic link, but a database's path may be one. */
+  /// A `FileDisk` lists no symbolic link, but a database's path may be one.
   private static List<String> list(Disk disk, Path path) throws IOException {
     return disk.list(path.resolve("."));
   }
@@ -51,7 +49,7 @@ final class DatabaseFolders {
     return Path.of(Objects.requireNonNull(directory.database(group)));
   }
 
-  /** Returns the databases that are in place, and those that plans have moved aside. */
+  /// Returns the databases that are in place, and those that plans have moved aside.
   List<Found> findAll() throws IOException {
     List<Found> found = new ArrayList<>();
     for (GroupId group : candidates()) {
@@ -76,13 +74,11 @@ final class DatabaseFolders {
     return found;
   }
 
-  /**
-   * Refuses a file that is named after the group's database and lies beside it, such as a journal.
-   * A plan reads and moves only the database's own path, so it would miss that file's writes, and
-   * the next start would overwrite the file or apply it to another database.
-   *
-   * @param databases the paths of all databases, because one may be named after another
-   */
+  /// Refuses a file that is named after the group's database and lies beside it, such as a journal.
+  /// A plan reads and moves only the database's own path, so it would miss that file's writes, and
+  /// the next start would overwrite the file or apply it to another database.
+  ///
+  /// @param databases the paths of all databases, because one may be named after another
   void requireNoFileBeside(GroupId group, Set<Path> databases) throws IOException {
     Path database = inPlace(group);
     if (FileTrees.leadsToFile(database)) {
@@ -109,7 +105,7 @@ final class DatabaseFolders {
     }
   }
 
-  /** Returns the groups whose IDs occur in the root's names, where the path has {@code {group}}. */
+  /// Returns the groups whose IDs occur in the root's names, where the path has `{group}`.
   List<GroupId> candidates() throws IOException {
     GroupId own = directory.group();
     if (own != null) {
@@ -131,12 +127,12 @@ final class DatabaseFolders {
     return root.resolve(ApplyFolder.PREFIX + plan).resolve("databases");
   }
 
-  /** Returns the root's child that leads to the path. A rename may have to create it. */
+  /// Returns the root's child that leads to the path. A rename may have to create it.
   Path topFolderOf(Path path) {
     return root.resolve(root.relativize(path).getName(0));
   }
 
-  /** Moves the group's database aside, if it has one. */
+  /// Moves the group's database aside, if it has one.
   void moveAside(GroupId group, String plan) throws IOException {
     Path database = inPlace(group);
     if (holdsFiles(disk, database)) {
@@ -150,7 +146,7 @@ final class DatabaseFolders {
     syncParentIfThere(database);
   }
 
-  /** Makes {@code database} the group's, unless an interrupted call has already moved it. */
+  /// Makes `database` the group's, unless an interrupted call has already moved it.
   void moveIn(GroupId group, Path database, String plan) throws IOException {
     if (!database.equals(inPlace(group)) && holdsFiles(disk, database)) {
       FileTrees.sync(database);

@@ -26,18 +26,14 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/**
- * Carries out a plan in one log directory, whose lock the caller holds. It renames old files, and
- * never changes or deletes one.
- *
- * <ol>
- *   <li>Copy the identity file into the {@link ApplyFolder}, and replace it by a fenced one.
- *   <li>Move all other log files into that folder.
- *   <li>Build a new directory from them, and from the other sources.
- *   <li>Move the old databases aside, and those of recovered groups into place.
- *   <li>Move the new files into place. The new identity file goes last, and ends the fence.
- * </ol>
- */
+/// Carries out a plan in one log directory, whose lock the caller holds. It renames old files, and
+/// never changes or deletes one.
+///
+/// 1. Copy the identity file into the [ApplyFolder], and replace it by a fenced one.
+/// 2. Move all other log files into that folder.
+/// 3. Build a new directory from them, and from the other sources.
+/// 4. Move the old databases aside, and those of recovered groups into place.
+/// 5. Move the new files into place. The new identity file goes last, and ends the fence.
 final class DirectoryApplier {
   private final Disk disk;
   private final LogStore logs;
@@ -47,10 +43,10 @@ final class DirectoryApplier {
   private final Directory directory;
   private final ApplyFolder folder;
 
-  /** This directory's logs and databases that are to be moved aside. */
+  /// This directory's logs and databases that are to be moved aside.
   private final List<Source> removed = new ArrayList<>();
 
-  /** The groups that get their first replica here. */
+  /// The groups that get their first replica here.
   private final List<Replace> builds = new ArrayList<>();
 
   private final List<Replacement> replacements = new ArrayList<>();
@@ -101,7 +97,7 @@ final class DirectoryApplier {
     return builds;
   }
 
-  /** Returns whether this plan has fenced the directory, and has not finished. */
+  /// Returns whether this plan has fenced the directory, and has not finished.
   boolean isUnfinished() throws IOException {
     return folder.code().equals(logs.fencingPlan(folder.directory()));
   }
@@ -110,7 +106,7 @@ final class DirectoryApplier {
     return isUnfinished() || folder.hasOldFiles();
   }
 
-  /** Returns false if the plan keeps the directory as it is. */
+  /// Returns false if the plan keeps the directory as it is.
   boolean changesFiles() throws IOException {
     return !removed.isEmpty()
         || !builds.isEmpty()
@@ -119,7 +115,7 @@ final class DirectoryApplier {
         || logs.fencingPlan(folder.directory()) != null;
   }
 
-  /** Returns the groups whose replicas the new directory takes over. */
+  /// Returns the groups whose replicas the new directory takes over.
   Set<GroupId> keptGroups() {
     Set<Source> gone = new LinkedHashSet<>(removed);
     return report.sources().stream()
@@ -128,7 +124,7 @@ final class DirectoryApplier {
         .collect(toCollection(LinkedHashSet::new));
   }
 
-  /** Closing the result gives the trees that the plan writes to the directory's present owner. */
+  /// Closing the result gives the trees that the plan writes to the directory's present owner.
   Closeable keepOwner() {
     List<Path> trees = new ArrayList<>(List.of(folder.directory().resolve(".")));
     if (directory.databases() != null) {
@@ -139,7 +135,7 @@ final class DirectoryApplier {
     return DirectoryOwner.keep(disk, folder.directory(), trees);
   }
 
-  /** Does step 1, unless the plan has begun or changes nothing here. */
+  /// Does step 1, unless the plan has begun or changes nothing here.
   void begin(String plan) throws IOException {
     if (isBegun() || !changesFiles()) {
       return;
@@ -156,7 +152,7 @@ final class DirectoryApplier {
     logs.fence(directory, folder.code());
   }
 
-  /** Does the steps that remain after {@link #begin}. */
+  /// Does the steps that remain after [#begin].
   void finish() throws IOException {
     if (!isUnfinished()) {
       // An interrupted call may have left its last rename unsynced.
@@ -206,7 +202,7 @@ final class DirectoryApplier {
     }
   }
 
-  /** Returns where a reported log is after step 2. */
+  /// Returns where a reported log is after step 2.
   private Path pathOfLog(Source log) {
     Path reported = Path.of(log.path());
     return log.is(Flag.MOVED_ASIDE)
@@ -214,7 +210,7 @@ final class DirectoryApplier {
         : folder.oldFiles().resolve(folder.directory().relativize(reported));
   }
 
-  /** Returns the recipe's database or backup file on this host. */
+  /// Returns the recipe's database or backup file on this host.
   static Path pathOfState(Recipe recipe) {
     Path reported = Path.of(Objects.requireNonNull(recipe.state()).path());
     Recipe.Transfer transfer = recipe.transfer();
@@ -236,7 +232,7 @@ final class DirectoryApplier {
     }
   }
 
-  /** Says what the plan does here, in one sentence. */
+  /// Says what the plan does here, in one sentence.
   String describe() throws IOException {
     if (!changesFiles()) {
       return directory.path() + " stays as it is.";

@@ -13,14 +13,12 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Combines the operator's options with what the files say into a {@link Directory}. It refuses any
- * path that looks mistyped, because an empty report would hide the real files.
- */
+/// Combines the operator's options with what the files say into a [Directory]. It refuses any path
+/// that looks mistyped, because an empty report would hide the real files.
 record DirectoryResolver(Disk disk, Path path) {
   private static final String NO_DATABASE = "none";
 
-  /** Checks the path before a lock file is created in it. */
+  /// Checks the path before a lock file is created in it.
   void requireLogDirectory() throws IOException {
     if (!FileTrees.leadsToDirectory(path)) {
       throw new IllegalArgumentException(
@@ -50,7 +48,7 @@ record DirectoryResolver(Disk disk, Path path) {
     }
   }
 
-  /** Throws if the files belong to another cluster, node or group. */
+  /// Throws if the files belong to another cluster, node or group.
   void requireOwner(Owner found, Owner given) {
     requireSame("cluster", found.cluster(), given.cluster());
     requireSame("node", found.node(), given.node());
@@ -68,7 +66,7 @@ record DirectoryResolver(Disk disk, Path path) {
     }
   }
 
-  /** {@code database} is the option's value, or null. */
+  /// `database` is the option's value, or null.
   Directory resolve(Owner found, Owner given, @Nullable String database) throws IOException {
     requireOwner(found, given);
     Owner owner = given.or(found);
@@ -150,7 +148,7 @@ record DirectoryResolver(Disk disk, Path path) {
     return absolute(given).toString();
   }
 
-  /** The databases may all be lost, but then their root holds no other data. */
+  /// The databases may all be lost, but then their root holds no other data.
   private void requireMatch(Directory directory, Path root) throws IOException {
     if (!FileTrees.leadsToDirectory(root)) {
       throw new IllegalArgumentException(

@@ -23,21 +23,17 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/**
- * Applies a plan to all directories of one node. It locks and checks every directory before it
- * changes any. It then fences them all before it moves a file, because they may share databases,
- * and a directory that is not fenced yet must still match its report.
- */
+/// Applies a plan to all directories of one node. It locks and checks every directory before it
+/// changes any. It then fences them all before it moves a file, because they may share databases,
+/// and a directory that is not fenced yet must still match its report.
 public record PlanApplier(
     Disk disk, LogStore logs, DatabaseClient databases, Consumer<String> progress) {
-  /** Covers the new directory's metadata, its disk reserve, and the padding of its log. */
+  /// Covers the new directory's metadata, its disk reserve, and the padding of its log.
   private static final long MARGIN_BYTES = 16 << 20;
 
-  /**
-   * Returns one line for each directory.
-   *
-   * @throws IllegalArgumentException if the plan is refused, which changes nothing
-   */
+  /// Returns one line for each directory.
+  ///
+  /// @throws IllegalArgumentException if the plan is refused, which changes nothing
   public List<String> apply(String text, NodeId node, boolean isDryRun) throws IOException {
     Plan plan = PlanFormat.decode(text);
     String code = SealedText.checksumOf(text);
@@ -143,7 +139,7 @@ public record PlanApplier(
     }
   }
 
-  /** The plan may come from an earlier release. */
+  /// The plan may come from an earlier release.
   private static Set<Source> comparableSources(Report report) {
     return report.sources().stream()
         .filter(one -> one.kind() == Kind.LOG || one.kind() == Kind.DATABASE)
@@ -151,7 +147,7 @@ public record PlanApplier(
         .collect(Collectors.toCollection(LinkedHashSet::new));
   }
 
-  /** Verifies a backup, an archive, or the copy of another host's database. */
+  /// Verifies a backup, an archive, or the copy of another host's database.
   private void requireState(Recipe recipe, ApplyFolder folder) throws IOException {
     Source state = recipe.state();
     Recipe.Transfer transfer = recipe.transfer();
@@ -198,10 +194,8 @@ public record PlanApplier(
         && found.path().equals(path.toString());
   }
 
-  /**
-   * The new directory holds at most a copy of each log that it uses, and a snapshot of each state.
-   * A restore briefly needs two more copies of its state.
-   */
+  /// The new directory holds at most a copy of each log that it uses, and a snapshot of each state.
+  /// A restore briefly needs two more copies of its state.
   private void requireSpace(DirectoryApplier applier) throws IOException {
     Path directory = applier.folder().directory();
     long bytes = MARGIN_BYTES;

@@ -28,16 +28,14 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Verifies the files of one stopped directory, and describes them in a {@link Report}. It finds
- * logs in the directory itself, in the folders of earlier plans, and wherever a rebuild has set
- * them aside. It writes only lock files.
- *
- * <p>A corrupt file becomes a problem in the report. An error that the operator can cure, such as a
- * wrong path or a missing permission, fails the report instead, because it would hide a source.
- *
- * <p>An instance makes one report.
- */
+/// Verifies the files of one stopped directory, and describes them in a [Report]. It finds logs in
+/// the directory itself, in the folders of earlier plans, and wherever a rebuild has set them
+/// aside. It writes only lock files.
+///
+/// A corrupt file becomes a problem in the report. An error that the operator can cure, such as a
+/// wrong path or a missing permission, fails the report instead, because it would hide a source.
+///
+/// An instance makes one report.
 public final class Reporter {
   private final Disk disk;
   private final LogStore logs;
@@ -49,10 +47,10 @@ public final class Reporter {
   private final List<Replacement> replacements = new ArrayList<>();
   private final List<String> problems = new ArrayList<>();
 
-  /** The logs that each earlier plan has moved aside, by the plan's code. */
+  /// The logs that each earlier plan has moved aside, by the plan's code.
   private final Map<String, Logs> movedLogs = new LinkedHashMap<>();
 
-  /** Prepares the report of the log directory {@code path}. */
+  /// Prepares the report of the log directory `path`.
   public Reporter(
       Disk disk, LogStore logs, DatabaseClient databases, Consumer<String> progress, Path path) {
     this.disk = disk;
@@ -63,7 +61,7 @@ public final class Reporter {
     this.resolver = new DirectoryResolver(disk, this.path);
   }
 
-  /** Takes the options of {@code bowline disaster report}. */
+  /// Takes the options of `bowline disaster report`.
   public Report report(
       Owner given, @Nullable String database, List<String> backups, List<Path> archives)
       throws IOException {
@@ -86,7 +84,7 @@ public final class Reporter {
     }
   }
 
-  /** Reports only the logs and databases. The caller holds the lock. */
+  /// Reports only the logs and databases. The caller holds the lock.
   Report reportAgain(Directory directory) throws IOException {
     Logs current = readInPlace(Owner.of(directory));
     resolver.requireOwner(current.owner(), Owner.of(directory));
@@ -192,7 +190,7 @@ public final class Reporter {
     }
   }
 
-  /** Adds {@code [GROUP=]FILE}. A backup does not record its group's name. */
+  /// Adds `[GROUP=]FILE`. A backup does not record its group's name.
   private void addBackup(BackupReader reader, Directory directory, String option)
       throws IOException {
     boolean hasGroup = option.matches("[\\w.-]+=.*");

@@ -1,9 +1,7 @@
-/**
- * One host's part in {@code bowline disaster}: it reports a directory's files, and applies a plan
- * to them (docs/design/disaster.md). Logs are read and written through {@link
- * io.bowline.raft.storage.directory.disaster.host.LogStore}. Nothing here is thread-safe, and calls
- * block.
- */
+/// One host's part in `bowline disaster`: it reports a directory's files, and applies a plan to
+/// them (docs/design/disaster.md). Logs are read and written through
+/// [io.bowline.raft.storage.directory.disaster.host.LogStore]. Nothing here is thread-safe, and
+/// calls block.
 @NullMarked
 package io.bowline.raft.storage.directory.disaster.host;
 

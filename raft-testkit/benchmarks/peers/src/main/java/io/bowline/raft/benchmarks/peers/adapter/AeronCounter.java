@@ -37,14 +37,12 @@ import org.agrona.DirectBuffer;
 import org.agrona.concurrent.IdleStrategy;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/**
- * A counter on Aeron Cluster, over UDP, with {@code fileSyncLevel} 1 instead of its default of no
- * fsync. It takes no snapshots.
- *
- * <p>Each server has four polling threads, and Aeron is built to give each a core. They yield when
- * idle, which was the fastest of Aeron's idle strategies on two cores. While other systems are
- * measured they sleep instead, because suspending the processes would cause an election.
- */
+/// A counter on Aeron Cluster, over UDP, with `fileSyncLevel` 1 instead of its default of no fsync.
+/// It takes no snapshots.
+///
+/// Each server has four polling threads, and Aeron is built to give each a core. They yield when
+/// idle, which was the fastest of Aeron's idle strategies on two cores. While other systems are
+/// measured they sleep instead, because suspending the processes would cause an election.
 public final class AeronCounter implements Adapter {
   public static final List<String> JVM_FLAGS =
       List.of(
@@ -169,7 +167,7 @@ public final class AeronCounter implements Adapter {
     return () -> CloseHelper.closeAll(service, node);
   }
 
-  /** Replies to each request with the count. An empty request is not counted. */
+  /// Replies to each request with the count. An empty request is not counted.
   private final class Counter implements ClusteredService {
     private final UnsafeBuffer reply = new UnsafeBuffer(new byte[Long.BYTES]);
     private long count;
@@ -215,7 +213,7 @@ public final class AeronCounter implements Adapter {
 
   private record Call(DirectBuffer request, CompletableFuture<Outcome<Long>> result) {}
 
-  /** One thread sends the calls and polls for their replies, which arrive in order. */
+  /// One thread sends the calls and polls for their replies, which arrive in order.
   private final class Caller implements Client {
     private static final long KEEP_ALIVE_NANOS = 1_000_000_000;
 
@@ -226,7 +224,7 @@ public final class AeronCounter implements Adapter {
     private final AeronCluster cluster;
     private volatile boolean closed;
 
-    /** The latest reply. Completing a call publishes it. */
+    /// The latest reply. Completing a call publishes it.
     private long count;
 
     Caller(Endpoints endpoints) {
@@ -281,7 +279,7 @@ public final class AeronCounter implements Adapter {
       return count;
     }
 
-    /** Deletes the driver's shared memory, which the polling thread must no longer touch. */
+    /// Deletes the driver's shared memory, which the polling thread must no longer touch.
     @Override
     public void close() {
       closed = true;

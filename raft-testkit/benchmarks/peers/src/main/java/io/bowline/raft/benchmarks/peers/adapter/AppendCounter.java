@@ -7,12 +7,12 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts the appends with entries that a Bowline server sends, because no metric does. */
+/// Counts the appends with entries that a Bowline server sends, because no metric does.
 public final class AppendCounter {
   public final LongAdder appends = new LongAdder();
   public final LongAdder entries = new LongAdder();
 
-  /** Wraps the transport in a proxy, which also fits the baseline's version of the interface. */
+  /// Wraps the transport in a proxy, which also fits the baseline's version of the interface.
   Transport observe(Transport real) {
     InvocationHandler handler =
         (_, method, arguments) -> {

@@ -21,10 +21,9 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/**
- * The README's bank as the manual deploys it: on RocksDB, with mutual TLS, autopilot, the scrubber,
- * and the client's default callback threads. Each write deposits one cent into a random account.
- */
+/// The README's bank as the manual deploys it: on RocksDB, with mutual TLS, autopilot, the
+/// scrubber, and the client's default callback threads. Each write deposits one cent into a random
+/// account.
 public final class BowlineBank implements Adapter {
   record Deposit(long account, long cents) {}
 
@@ -33,7 +32,7 @@ public final class BowlineBank implements Adapter {
   private static final CommandType<Deposit, Long> DEPOSIT =
       CommandType.of("deposit", JacksonCodec.stable(Deposit.class), Codec.int64());
 
-  /** The README has no such query. It lets the load generator check that no deposit is lost. */
+  /// The README has no such query. It lets the load generator check that no deposit is lost.
   private static final QueryType<String, Long> TOTAL =
       QueryType.of("total", Codec.utf8(), Codec.int64());
 

@@ -30,14 +30,12 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Counters on Bowline with its default settings, and its client with sessions. Several groups share
- * a host directory, and each write goes to a random one.
- *
- * <p>This class also runs on the baseline's library, so it must use only released APIs.
- *
- * @param certificates null for plaintext
- */
+/// Counters on Bowline with its default settings, and its client with sessions. Several groups
+/// share a host directory, and each write goes to a random one.
+///
+/// This class also runs on the baseline's library, so it must use only released APIs.
+///
+/// @param certificates null for plaintext
 public record BowlineCounter(int groups, @Nullable Certificates certificates) implements Adapter {
   static final ClusterId CLUSTER = ClusterId.of("peers");
   private static final byte[] QUERY = new byte[0];
@@ -85,7 +83,7 @@ public record BowlineCounter(int groups, @Nullable Certificates certificates) im
       return node.read(QUERY);
     }
 
-    /** Also works after this server has lost its leadership. */
+    /// Also works after this server has lost its leadership.
     @Override
     public long applied() {
       return node.read(QUERY, ReadMode.anyMember()).join().orElseThrow();

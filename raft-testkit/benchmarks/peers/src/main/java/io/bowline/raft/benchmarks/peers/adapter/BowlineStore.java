@@ -28,10 +28,8 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.slf4j.LoggerFactory;
 
-/**
- * The cookbook's metadata service on RocksDB, with default settings at the newest feature level.
- * Like etcd with its defaults, it keeps the whole history and has no publisher.
- */
+/// The cookbook's metadata service on RocksDB, with default settings at the newest feature level.
+/// Like etcd with its defaults, it keeps the whole history and has no publisher.
 public record BowlineStore(KeySpace keys) implements Adapter {
   private static final GroupId GROUP = GroupId.of("metadata");
   private static final Duration REFRESH = Duration.ofSeconds(5);
@@ -137,7 +135,7 @@ public record BowlineStore(KeySpace keys) implements Adapter {
     }
   }
 
-  /** Counts the changes in one directory. The caller notices if a failure ends the subscription. */
+  /// Counts the changes in one directory. The caller notices if a failure ends the subscription.
   private record Watcher(LongAdder events, CompletableFuture<Flow.Subscription> subscription)
       implements Flow.Subscriber<Changes> {
     @Override

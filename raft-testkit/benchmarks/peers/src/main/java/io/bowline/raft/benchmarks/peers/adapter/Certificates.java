@@ -4,9 +4,9 @@ import io.bowline.raft.fixtures.OpenSslCa;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** The certificates of a cluster with mutual TLS. Bowline and etcd both accept them. */
+/// The certificates of a cluster with mutual TLS. Bowline and etcd both accept them.
 public record Certificates(Path directory) {
-  /** Creates a CA, and a certificate for each server and for the client. */
+  /// Creates a CA, and a certificate for each server and for the client.
   public void issue() throws IOException {
     OpenSslCa authority = new OpenSslCa(directory, BowlineCounter.CLUSTER.value());
     for (int number = 0; number < Endpoints.SERVERS; number++) {

@@ -38,13 +38,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * etcd with its default settings, except for its quota and batch limit. Each server process starts
- * etcd as its child. The client calls the leader with grpc-java, and has all watchers on one
- * stream, as etcd's own client does.
- *
- * @param certificates null for plaintext
- */
+/// etcd with its default settings, except for its quota and batch limit. Each server process starts
+/// etcd as its child. The client calls the leader with grpc-java, and has all watchers on one
+/// stream, as etcd's own client does.
+///
+/// @param certificates null for plaintext
 public record EtcdStore(KeySpace keys, String program, @Nullable Certificates certificates)
     implements Adapter {
   private static final int CLIENT_SLOT = 0;
@@ -114,12 +112,12 @@ public record EtcdStore(KeySpace keys, String program, @Nullable Certificates ce
   }
 
   private static final class Caller implements StoreClient {
-    /** The leader that any client of this process found in its latest {@link #applied}. */
+    /// The leader that any client of this process found in its latest [#applied].
     private static final AtomicInteger LEADER = new AtomicInteger();
 
     private final KeySpace keys;
 
-    /** One for each server. A channel connects at its first call. */
+    /// One for each server. A channel connects at its first call.
     private final List<KVGrpc.KVStub> stubs = new ArrayList<>();
 
     Caller(KeySpace keys, Endpoints endpoints, ChannelCredentials credentials) {

@@ -4,10 +4,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * A gRPC server that only counts, without replication or a disk. No system on grpc-java can serve
- * many connections faster. Clients call only server 0.
- */
+/// A gRPC server that only counts, without replication or a disk. No system on grpc-java can serve
+/// many connections faster. Clients call only server 0.
 public final class GrpcCounter implements Adapter {
   private final AtomicLong count = new AtomicLong();
 

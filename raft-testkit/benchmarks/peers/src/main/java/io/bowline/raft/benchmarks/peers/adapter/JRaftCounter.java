@@ -42,14 +42,12 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
-/**
- * A counter on SOFAJRaft, with its default RocksDB log and Bolt transport, and with fsyncs for both
- * the log and the vote. It has no sessions and takes no snapshots. Reads use its default read
- * index, without a lease.
- *
- * <p>Three settings make it faster than its own counter example: requests bypass Hessian, they are
- * handled on the network thread, and the write buffers hold all outstanding requests.
- */
+/// A counter on SOFAJRaft, with its default RocksDB log and Bolt transport, and with fsyncs for
+/// both the log and the vote. It has no sessions and takes no snapshots. Reads use its default read
+/// index, without a lease.
+///
+/// Three settings make it faster than its own counter example: requests bypass Hessian, they are
+/// handled on the network thread, and the write buffers hold all outstanding requests.
 public final class JRaftCounter implements Adapter {
   public static final List<String> JVM_FLAGS =
       List.of(
@@ -61,10 +59,10 @@ public final class JRaftCounter implements Adapter {
   private static final String GROUP = "counter";
   private static final int TIMEOUT_MILLIS = 10_000;
 
-  /** Asks for the count. Every write is longer. */
+  /// Asks for the count. Every write is longer.
   private static final Frame QUERY = new Frame(new byte[1]);
 
-  /** A request or a reply. A reply holds the count, which is negative after a failure. */
+  /// A request or a reply. A reply holds the count, which is negative after a failure.
   private static final class Frame {
     final byte[] bytes;
 
@@ -81,7 +79,7 @@ public final class JRaftCounter implements Adapter {
     }
   }
 
-  /** The leader that any client found in its latest {@link Client#applied}. */
+  /// The leader that any client found in its latest [Client#applied].
   private final AtomicReference<Endpoint> leader = new AtomicReference<>();
 
   public JRaftCounter() {
@@ -118,7 +116,7 @@ public final class JRaftCounter implements Adapter {
   }
 
   private static final class Counter extends StateMachineAdapter {
-    /** Written only by the thread that applies. Reads can complete on other threads. */
+    /// Written only by the thread that applies. Reads can complete on other threads.
     private volatile long count;
 
     @Override
@@ -134,12 +132,12 @@ public final class JRaftCounter implements Adapter {
   }
 
   private record LocalClient(Node node, Counter counter) implements Client {
-    /** Passes on the count after the write, or -1 after a failure. */
+    /// Passes on the count after the write, or -1 after a failure.
     void write(byte[] command, LongConsumer done) {
       node.apply(new Task(ByteBuffer.wrap(command), status -> done.accept(count(status))));
     }
 
-    /** Passes on the current count, or -1 after a failure. */
+    /// Passes on the current count, or -1 after a failure.
     void readCount(LongConsumer done) {
       node.readIndex(
           BytesUtil.EMPTY_BYTES,

@@ -4,12 +4,12 @@ import java.util.Base64;
 import java.util.Random;
 import java.util.concurrent.ThreadLocalRandom;
 
-/** The keys and values of a store. Keys with consecutive numbers are adjacent in sort order. */
+/// The keys and values of a store. Keys with consecutive numbers are adjacent in sort order.
 public record KeySpace(int size, int valueBytes) {
   public static final int DIRECTORIES = 1_000;
   public static final int VALUE_BYTES = 256;
 
-  /** Values are slices of this random text, so that a store cannot compress them. */
+  /// Values are slices of this random text, so that a store cannot compress them.
   private static final String TEXT = randomText();
 
   private static String randomText() {

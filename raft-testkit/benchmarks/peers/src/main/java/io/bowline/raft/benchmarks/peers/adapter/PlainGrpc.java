@@ -25,7 +25,7 @@ import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 
-/** One gRPC stream on each connection. A request is any bytes, and a reply is one number. */
+/// One gRPC stream on each connection. A request is any bytes, and a reply is one number.
 final class PlainGrpc {
   private static final MethodDescriptor<byte[], byte[]> STREAM =
       MethodDescriptor.newBuilder(new Bytes(), new Bytes())
@@ -35,7 +35,7 @@ final class PlainGrpc {
 
   private PlainGrpc() {}
 
-  /** Starts a server. {@code role} gets each new stream's replies, and returns its handler. */
+  /// Starts a server. `role` gets each new stream's replies, and returns its handler.
   static AutoCloseable serve(
       InetSocketAddress address, Function<StreamObserver<byte[]>, Consumer<byte[]>> role)
       throws IOException {
@@ -54,7 +54,7 @@ final class PlainGrpc {
     return server::shutdownNow;
   }
 
-  /** Opens the client of a counter, which answers in order. An empty request is a read. */
+  /// Opens the client of a counter, which answers in order. An empty request is a read.
   static Client connect(InetSocketAddress server) {
     Queue<CompletableFuture<Outcome<Long>>> waiting = new ConcurrentLinkedQueue<>();
     StreamObserver<byte[]> requests =

@@ -18,19 +18,17 @@ import java.util.function.Function;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Durable replication over gRPC streams, without terms, elections, sessions, snapshots or flow
- * control. It shows what the disk and gRPC alone cost.
- *
- * <p>Server 0 always leads. It sends the queued writes to both followers as one batch, and then
- * writes and fsyncs that batch itself. A follower fsyncs all queued batches together. A write is
- * acknowledged once two servers have it. A batch is its last index, followed by checksummed
- * records. Every reply is an index, and an empty request asks for the committed one.
- */
+/// Durable replication over gRPC streams, without terms, elections, sessions, snapshots or flow
+/// control. It shows what the disk and gRPC alone cost.
+///
+/// Server 0 always leads. It sends the queued writes to both followers as one batch, and then
+/// writes and fsyncs that batch itself. A follower fsyncs all queued batches together. A write is
+/// acknowledged once two servers have it. A batch is its last index, followed by checksummed
+/// records. Every reply is an index, and an empty request asks for the committed one.
 public final class PlainReplication implements Adapter {
   private static final int MAX_BATCH_WRITES = 1_024;
 
-  /** The queues never fill, because the client limits its outstanding writes. */
+  /// The queues never fill, because the client limits its outstanding writes.
   private static final int MAX_QUEUED = 1 << 16;
 
   @Override
@@ -54,7 +52,7 @@ public final class PlainReplication implements Adapter {
     });
   }
 
-  /** Returns the input of a queue, whose thread passes all waiting messages to the handler. */
+  /// Returns the input of a queue, whose thread passes all waiting messages to the handler.
   private static Consumer<byte[]> startBatching(Consumer<List<byte[]>> handler) {
     BlockingQueue<byte[]> queue = new LinkedBlockingQueue<>(MAX_QUEUED);
     Runnable loop =
@@ -73,7 +71,7 @@ public final class PlainReplication implements Adapter {
     return queue::add;
   }
 
-  /** Serves one client. */
+  /// Serves one client.
   private static final class Leader {
     private final Log log;
     private final List<StreamObserver<byte[]>> followers = new ArrayList<>();
@@ -138,7 +136,7 @@ public final class PlainReplication implements Adapter {
     }
   }
 
-  /** A preallocated file that is overwritten in a circle, so that an fsync changes no metadata. */
+  /// A preallocated file that is overwritten in a circle, so that an fsync changes no metadata.
   private static final class Log {
     private static final int BYTES = 64 << 20;
 

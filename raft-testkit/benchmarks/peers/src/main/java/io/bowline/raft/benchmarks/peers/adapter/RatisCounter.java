@@ -37,34 +37,30 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.util.IOUtils;
 import org.apache.ratis.util.TimeDuration;
 
-/**
- * A counter on Apache Ratis, with its ordered asynchronous client, and its default gRPC transport,
- * segmented log and fsync. Its retry cache deduplicates writes. It takes no snapshots.
- *
- * <p>Its linearizable reads confirm the leadership only once for each commit index (see {@code
- * ReadIndexHeartbeats}). A window without writes therefore costs it no round trip to a follower,
- * whereas Bowline and SOFAJRaft confirm every batch of reads.
- *
- * <p>Some defaults would slow Ratis in this comparison. A comment explains each changed setting. To
- * try another server setting, pass it as a system property, such as {@code
- * --jvm=-Draft.server.threadpool.client.size=0}.
- */
+/// A counter on Apache Ratis, with its ordered asynchronous client, and its default gRPC transport,
+/// segmented log and fsync. Its retry cache deduplicates writes. It takes no snapshots.
+///
+/// Its linearizable reads confirm the leadership only once for each commit index (see
+/// `ReadIndexHeartbeats`). A window without writes therefore costs it no round trip to a follower,
+/// whereas Bowline and SOFAJRaft confirm every batch of reads.
+///
+/// Some defaults would slow Ratis in this comparison. A comment explains each changed setting. To
+/// try another server setting, pass it as a system property, such as
+/// `--jvm=-Draft.server.threadpool.client.size=0`.
 public final class RatisCounter implements Adapter {
   private static final RaftGroupId GROUP = RaftGroupId.valueOf(new UUID(0, 1));
 
-  /** The default of 3 s can expire before the JIT compilers have run, and all calls then retry. */
+  /// The default of 3 s can expire before the JIT compilers have run, and all calls then retry.
   private static final TimeDuration REQUEST_TIMEOUT = TimeDuration.valueOf(30, SECONDS);
 
   private final Duration appendPause;
   private final boolean tuned;
 
-  /**
-   * Creates the adapter.
-   *
-   * @param appendPause the least time between two appends to a follower, in whole milliseconds. A
-   *     longer pause forms larger batches under load, but delays a lone write by as much.
-   * @param tuned whether to add three settings that suit large batches
-   */
+  /// Creates the adapter.
+  ///
+  /// @param appendPause the least time between two appends to a follower, in whole milliseconds. A
+  ///   longer pause forms larger batches under load, but delays a lone write by as much.
+  /// @param tuned whether to add three settings that suit large batches
   public RatisCounter(Duration appendPause, boolean tuned) {
     this.appendPause = appendPause;
     this.tuned = tuned;
@@ -165,7 +161,7 @@ public final class RatisCounter implements Adapter {
   }
 
   private static final class Counter extends BaseStateMachine {
-    /** Atomic because Ratis runs queries on other threads than the one that applies. */
+    /// Atomic because Ratis runs queries on other threads than the one that applies.
     private final AtomicLong count = new AtomicLong();
 
     @Override

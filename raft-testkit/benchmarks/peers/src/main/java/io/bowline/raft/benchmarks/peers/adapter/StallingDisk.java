@@ -8,15 +8,13 @@ import io.bowline.raft.disk.ForwardingDisk;
 import io.bowline.raft.disk.ForwardingDiskFile;
 import java.io.IOException;
 
-/**
- * A server's disk whose fsyncs can stall for 200 ms in every 5 s. The servers take turns by the
- * machine's clock, so no two stall at once.
- */
+/// A server's disk whose fsyncs can stall for 200 ms in every 5 s. The servers take turns by the
+/// machine's clock, so no two stall at once.
 public final class StallingDisk extends ForwardingDisk {
   public static final int PERIOD_MILLIS = 5_000;
   private static final int STALL_MILLIS = 200;
 
-  /** A process has only one server. */
+  /// A process has only one server.
   private static volatile boolean isEnabled;
 
   private final long offsetMillis;
@@ -26,7 +24,7 @@ public final class StallingDisk extends ForwardingDisk {
     this.offsetMillis = (long) server * PERIOD_MILLIS / Endpoints.SERVERS;
   }
 
-  /** Starts or ends the stalls in this process. */
+  /// Starts or ends the stalls in this process.
   public static void setEnabled(boolean enabled) {
     isEnabled = enabled;
   }

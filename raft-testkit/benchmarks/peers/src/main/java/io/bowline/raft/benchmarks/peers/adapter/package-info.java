@@ -1,4 +1,4 @@
-/** The servers and the client of each system in the comparison. */
+/// The servers and the client of each system in the comparison.
 @NullMarked
 package io.bowline.raft.benchmarks.peers.adapter;
 
