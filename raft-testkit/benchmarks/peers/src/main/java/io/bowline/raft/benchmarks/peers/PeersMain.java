@@ -269,6 +269,10 @@ final class PeersMain extends Benchmark {
     require(
         classes.stream().allMatch(Files::isDirectory),
         "--baseline " + baseline + " is not a compiled checkout: run mvn compile in it");
+    // Java ignores a missing directory, so this also suits a baseline from before these modules.
+    for (String module : List.of("support", "storage", "client", "codecs")) {
+      classes.add(baseline.resolve("raft-core/" + module + "/target/classes"));
+    }
     return classes;
   }
 
