@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// are stepped in arrival order. Proposals and reads are collected and stepped as batches at the
 /// end, after which the log and apply stages are woken and outcomes are delivered.
 ///
+/// A busy leader may keep the collected calls for a later iteration; see [BatchLinger].
+///
 /// An exception halts the node. The loop keeps draining the mailbox after the node has stopped, so
 /// that late requests are refused instead of lost.
 ///

@@ -212,7 +212,7 @@ abstract class TransportClusterContract extends TransportHostMessageContract {
       runLoad(2);
     }
 
-    /// Sends calls for the given number of hundredths of the patience.
+    /// Sends calls for this percentage of the suite's time limit.
     private void runLoad(int hundredths) {
       for (int i = 0; i < 2 * hundredths; i++) {
         load.sendMixedCalls();
