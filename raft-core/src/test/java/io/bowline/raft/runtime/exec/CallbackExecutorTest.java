@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -36,10 +37,17 @@ class CallbackExecutorTest {
     return guarded.executor(NodeEnvironment.Stage.CALLBACK);
   }
 
+  /// Order is tested in virtual time, because a busy machine can make any callback look blocked.
+  private static CallbackExecutor inVirtualTime(ManualEnvironment time, Executor given) {
+    GuardedEnvironment guarded = new GuardedEnvironment(time, GroupId.of("g"), NodeId.of("n1"));
+    return new CallbackExecutor(time, given, guarded.guard());
+  }
+
   @Test
   void callbacksRunInOrderDespiteExceptions() {
-    Executor callbacks = callbacks(newEnvironment(null));
-    List<Integer> order = new CopyOnWriteArrayList<>();
+    ManualEnvironment time = new ManualEnvironment();
+    Executor callbacks = inVirtualTime(time, time.executor(NodeEnvironment.Stage.CALLBACK));
+    List<Integer> order = new ArrayList<>();
 
     for (int i = 0; i < 1_000; i++) {
       int number = i;
@@ -49,8 +57,8 @@ class CallbackExecutorTest {
       });
     }
 
-    await().until(() -> order.size() == 1_000);
-    assertThat(order).isSorted();
+    time.run();
+    assertThat(order).hasSize(1_000).isSorted();
   }
 
   @Test
@@ -140,17 +148,17 @@ class CallbackExecutorTest {
 
   @Test
   void callbacksKeepTheirOrderIfTheExecutorIsLate() {
-    List<Runnable> neverStarted = new CopyOnWriteArrayList<>();
-    Executor callbacks = callbacks(newEnvironment(neverStarted::add));
-    List<Integer> order = new CopyOnWriteArrayList<>();
+    ManualEnvironment time = new ManualEnvironment();
+    Executor callbacks = inVirtualTime(time, _ -> {});
+    List<Integer> order = new ArrayList<>();
 
     for (int i = 0; i < 1_000; i++) {
       int number = i;
       callbacks.execute(() -> order.add(number));
     }
 
-    await().until(() -> order.size() == 1_000);
-    assertThat(order).isSorted();
+    time.advance(CallbackExecutor.STUCK_NANOS);
+    assertThat(order).hasSize(1_000).isSorted();
   }
 
   @Test
