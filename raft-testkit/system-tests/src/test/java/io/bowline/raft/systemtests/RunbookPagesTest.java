@@ -232,7 +232,8 @@ class RunbookPagesTest {
   @Tag("long")
   void originalsThatCopiesHaveFencedKeepEveryWrite() throws Exception {
     bootstrap(/* hasHostDirectories= */ false);
-    cluster.close();
+    // The page names n1. If it stopped first, the others would elect a leader and get ahead of it.
+    NODES.reversed().forEach(cluster::stop);
     for (String node : NODES) {
       Path log = directory.resolve("data").resolve(node).resolve("raft");
       try (RaftStorage storage =
