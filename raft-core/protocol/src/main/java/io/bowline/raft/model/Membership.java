@@ -23,7 +23,7 @@ public record Membership(
   /// The highest feature level that this library supports. A new group starts at this level, unless
   /// it is bootstrapped [with a lower one][#withFeatureLevel], or an initial member runs an older
   /// release. An existing group keeps its level until an operator raises it.
-  public static final int FEATURE_LEVEL = 4;
+  public static final int FEATURE_LEVEL = 5;
 
   /// The maximum number of members in a group.
   public static final int MAX_MEMBERS = 64;
