@@ -7,7 +7,7 @@ import java.util.Properties;
 /// Identifies this build in the log, the status and the CLI.
 public final class BuildVersion {
   /// Tells the previews apart, because they all have the same Maven version.
-  public static final int NUMBER = 17;
+  public static final int NUMBER = 18;
 
   private static final String RELEASE = "preview " + NUMBER;
 

@@ -21,13 +21,19 @@ import java.util.stream.Stream;
 final class ReleasedBuild {
   static final Path PROJECT_ROOT = Path.of("../..").toAbsolutePath().normalize();
 
-  /// The commit of the last release, preview 16.
-  private static final String COMMIT = "2b2b76ac";
+  /// The commit of the last release, preview 17.
+  private static final String COMMIT = "6e9b7a4d";
 
   private static final List<String> MODULES =
       List.of(
           "raft-core/protocol",
+          "raft-core/support",
+          "raft-core/storage",
+          "raft-core/client",
+          "raft-core/tools",
           "raft-core",
+          "raft-core/codecs",
+          "raft-core/telemetry",
           "raft-core/rocksdb",
           "raft-grpc-transport",
           "raft-grpc-transport/cli");

@@ -81,18 +81,18 @@ class ClusterDiagnosisTest {
   }
 
   @Test
-  void hostOlderThanPreview16IsAFindingWithARemedy() {
-    for (String old : List.of("", "0.1.0-SNAPSHOT", "preview 7", "0.1.0-SNAPSHOT (preview 15)")) {
+  void hostOlderThanPreview17IsAFindingWithARemedy() {
+    for (String old : List.of("", "0.1.0-SNAPSHOT", "preview 7", "0.1.0-SNAPSHOT (preview 16)")) {
       assertThat(diagnose(0, host -> host.setVersion(old)).findings())
           .as(old)
           .singleElement()
           .satisfies(finding -> {
             assertThat(finding.code()).isEqualTo("version_too_old");
             assertThat(finding.text())
-                .contains("older than preview 16 on n1,", "to preview 16 first", "stop all");
+                .contains("older than preview 17 on n1,", "to preview 17 first", "stop all");
           });
     }
-    for (String recent : List.of("0.1.0-SNAPSHOT (preview 16)", "preview 100", "2.0")) {
+    for (String recent : List.of("0.1.0-SNAPSHOT (preview 17)", "preview 100", "2.0")) {
       assertOnlyNote("the versions differ", host -> host.setVersion(recent));
     }
   }

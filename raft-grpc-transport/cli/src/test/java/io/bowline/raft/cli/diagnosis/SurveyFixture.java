@@ -18,7 +18,7 @@ public final class SurveyFixture {
   /// Creates the hosts n1, n2 and so on, which have these roles.
   SurveyFixture(String... roles) {
     for (int i = 1; i <= roles.length; i++) {
-      HostView.Builder host = HostView.newBuilder().setNode("n" + i).setVersion("preview 17");
+      HostView.Builder host = HostView.newBuilder().setNode("n" + i).setVersion("preview 18");
       GroupView.Builder group =
           host.addGroupsBuilder().setGroup("g").setFounding("f").setIncarnation("i" + i);
       for (int member = 1; member <= roles.length; member++) {
