@@ -50,6 +50,21 @@ class EmptyVolumesTest {
     await().until(() -> members.applied("n1").equals(List.of("kept")));
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void waitingReplicaKeepsWaitingAfterResume(int voters) throws RaftException {
+    startAll(voters, "mount-point");
+    members.closeAll();
+
+    for (int i = 1; i <= voters; i++) {
+      members.open("n" + i, "mount-point" + i, GroupBuilder::resume);
+    }
+
+    assertWaiting();
+    assertThat(members.node("n1").admin().bootstrap().join())
+        .isInstanceOf(MembershipOutcome.Done.class);
+  }
+
   @Test
   void requestOnAnotherMemberNamesTheFirst() throws RaftException {
     startAll(3, "volume");

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// What a replica must remember about its state across restarts: that a restore is incomplete, that
-/// a majority outvoted it, and which entries it has never applied. Each mark is an empty file in
+/// a majority outvoted it, which entries it has never applied, and that it bootstraps only on request. Each mark is an empty file in
 /// the snapshot directory. The node and the offline tools use them; a custom storage calls no
 /// method.
 ///
@@ -24,6 +24,9 @@ public final class ReplicaMarks {
   /// An empty file that exists while a durable state machine's records cannot be trusted.
   private static final String RESTORING = "restoring";
 
+  /// An empty file that matters only until the replica has a bootstrap record, and then stays.
+  private static final String ON_REQUEST = "bootstrap-on-request";
+
   /// The name of an empty file: the bootstrap ID, and the index that a majority disputed.
   private static final Pattern OUTVOTED = Pattern.compile("outvoted-([0-9a-f]{32})-([0-9]{1,18})");
 
@@ -31,6 +34,7 @@ public final class ReplicaMarks {
   private final Path directory;
   private boolean closed;
   private boolean restoring;
+  private boolean bootstrapsOnRequest;
 
   /// Normally at most one, but a crash or a failed deletion can leave more.
   private final List<UnappliedMarker> unappliedMarkers = new ArrayList<>();
@@ -43,6 +47,7 @@ public final class ReplicaMarks {
     this.directory = directory;
     for (String name : fileNames) {
       restoring |= name.equals(RESTORING);
+      bootstrapsOnRequest |= name.equals(ON_REQUEST);
       if (OUTVOTED.matcher(name).matches()) {
         outvotedMarkers.add(name);
       }
@@ -78,6 +83,28 @@ public final class ReplicaMarks {
       restoring = exists;
     } catch (IOException e) {
       throw StorageException.of("cannot " + (exists ? "create " : "delete ") + marker, e);
+    }
+  }
+
+  /// Tells whether the replica has waited for a request to form its group.
+  ///
+  /// @return true if it must keep waiting, whichever method opens it
+  public synchronized boolean bootstrapsOnRequest() {
+    return bootstrapsOnRequest;
+  }
+
+  /// Durably sets [#bootstrapsOnRequest]. Idempotent.
+  ///
+  /// @throws StorageException if I/O fails or the storage is closed
+  public synchronized void setBootstrapsOnRequest() throws StorageException {
+    requireOpen();
+    Path marker = directory.resolve(ON_REQUEST);
+    try {
+      createMarker(marker);
+      disk.syncDirectory(directory);
+      bootstrapsOnRequest = true;
+    } catch (IOException e) {
+      throw StorageException.of("cannot create " + marker, e);
     }
   }
 
