@@ -88,6 +88,10 @@ class TroubleshootingDrillTest {
   @Test
   void newGroupDoesNotServe() {
     awaitSymptom("not_bootstrapped", Alert.NO_LEADER);
+    awaitUnderLoad(() ->
+        assertThat(run("doctor").out())
+            .contains("docs/operations/founding.md", "bowline admin bootstrap")
+            .doesNotContain("[not_serving]", "no-leader.md"));
     bootstrap();
   }
 

@@ -516,7 +516,7 @@ public final class ClusterDiagnosis {
         label);
     reportIf(
         Kind.NOT_SERVING,
-        isRunning && isMember && !own.getTrouble().isEmpty() && !StatusCodes.isOutvoted(own),
+        isRunning && isMember && !own.getTrouble().isEmpty() && !StatusCodes.isOutvoted(own) && !group.awaitsBootstrap(seen),
         "%s is not serving (%s): see docs/operations/health.md",
         label,
         StatusNotes.formatTrouble(own));
