@@ -249,7 +249,7 @@ final class GoldenDataWriter {
     try (InputStream backup = Files.newInputStream(output.resolve("backup"))) {
       Restoration.Wish wish =
           new Restoration.Wish(
-              GoldenDataHost.CLUSTER, JOINED_GROUP, NodeId.of("n4"), "n4:1", SETTINGS);
+              GoldenDataHost.CLUSTER, JOINED_GROUP, NodeId.of("n4"), "n4:1", SETTINGS, 0);
       Restoration.restore(backup, new FileDisk(), restored, wish, new SplittableRandom(4));
     }
     try (GoldenDataHost n4 = new GoldenDataHost(network, "n4")) {

@@ -67,7 +67,7 @@ final class SampleDirectories {
   private static final GroupId GROUP = GroupId.of("journal");
   private static final NodeId NODE = NodeId.of("n1");
   private static final Restoration.Wish RESTORED =
-      new Restoration.Wish(CLUSTER, GROUP, NODE, "n1:1", GroupSettings.defaults());
+      new Restoration.Wish(CLUSTER, GROUP, NODE, "n1:1", GroupSettings.defaults(), 0);
   private static final StorageOptions OPTIONS =
       StorageOptions.defaults().withSegmentBytes(64 << 10);
 

@@ -1,5 +1,6 @@
 package io.bowline.raft.storage.directory;
 
+import java.time.Instant;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.disk.Disk;
@@ -88,7 +89,7 @@ public final class Restoration implements Closeable {
   /// @param settings the group settings; a restore takes the feature and application levels from
   ///   the backup instead
   /// @param minTerm the new group leads only in higher terms than this; from 0 to 2^31. A restore
-  ///   always skips a million terms, so it needs this only if the same files were restored before
+  ///   also skips a million terms
   public record Wish(
       ClusterId cluster,
       GroupId group,
@@ -108,10 +109,13 @@ public final class Restoration implements Closeable {
       problems.throwIfAny();
     }
 
-    /// Creates options without a [#minTerm].
+    /// Creates options whose [#minTerm] is the number of seconds since 2026, so that a second
+    /// restore of the same files repeats no fencing token. Create new options for each restore.
+    ///
+    /// @throws IllegalArgumentException if the system clock is decades ahead
     public Wish(
         ClusterId cluster, GroupId group, NodeId node, String address, GroupSettings settings) {
-      this(cluster, group, node, address, settings, 0);
+      this(cluster, group, node, address, settings, MinTerm.at(Instant.now()));
     }
 
     /// Returns a copy with the given [#minTerm].

@@ -128,7 +128,7 @@ class OfflineCrashPairTest {
     try (SnapshotReader reader = files.open(last, Snapshots.FREE)) {
       BackupFormat.write(reader, backup::write);
     }
-    var options = new Restoration.Wish(CLUSTER, GROUP, NODE, "host:1", GroupSettings.defaults());
+    var options = new Restoration.Wish(CLUSTER, GROUP, NODE, "host:1", GroupSettings.defaults(), 0);
     sweep(
         new CrashDisk(),
         disk -> {

@@ -1,5 +1,6 @@
 package io.bowline.raft.storage.directory;
 
+import java.time.Instant;
 import static io.bowline.raft.storage.directory.StorageFixture.DIRECTORY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -41,7 +42,7 @@ class RestorationTest {
           StorageFixture.GROUP,
           StorageFixture.NODE,
           "there:1",
-          GroupSettings.defaults());
+          GroupSettings.defaults(), 0);
   private static final EntryId LAST = new EntryId(7, 3);
 
   private final CrashDisk disk = new CrashDisk();
@@ -208,6 +209,21 @@ class RestorationTest {
         assertThat(storage.ballot().term()).isEqualTo(Math.max(LAST.term() + 1_000_000, minTerm));
         assertThat(storage.log().before()).isEqualTo(LAST);
       }
+    }
+  }
+
+  @Test
+  void defaultTermFollowsTheClock() throws IOException {
+    long earliest = MinTerm.at(Instant.now());
+    var options =
+        new Restoration.Wish(
+            OPTIONS.cluster(), OPTIONS.group(), OPTIONS.node(), "there:1", OPTIONS.settings());
+
+    Restoration.restore(
+        new ByteArrayInputStream(backup), disk, DIRECTORY, options, new SplittableRandom(1));
+
+    try (RaftStorage storage = StorageFixture.resume(disk.afterPowerCut(false))) {
+      assertThat(storage.ballot().term()).isBetween(earliest, MinTerm.at(Instant.now()));
     }
   }
 

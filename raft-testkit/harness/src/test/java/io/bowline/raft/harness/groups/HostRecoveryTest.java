@@ -199,7 +199,7 @@ class HostRecoveryTest {
             group,
             survivor.id,
             Names.address(survivor.slot),
-            GroupSettings.defaults()),
+            GroupSettings.defaults(), 0),
         random);
   }
 }

@@ -685,7 +685,7 @@ class MetadataSnapshotTest {
             GROUP,
             machine.id,
             Names.address(machine.slot),
-            GroupSettings.defaults()),
+            GroupSettings.defaults(), 0),
         random);
     machine.start();
 
