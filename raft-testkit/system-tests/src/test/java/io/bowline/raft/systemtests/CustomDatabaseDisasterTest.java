@@ -135,7 +135,10 @@ class CustomDatabaseDisasterTest {
     assertThat(plan).containsPattern("restores +notes on n1, from n1's database");
     String applied = "APPLIED plan " + plan.replaceFirst("(?s).*Wrote plan (\\w{8}) .*", "$1");
     String apply = "apply TEMP/shop.plan --node n1" + program;
-    assertThat(run(apply)).contains(applied).doesNotContain("ALREADY");
+    assertThat(run(apply))
+        .contains(applied)
+        .containsPattern("old databases to \\S+/disaster\\+\\w{8}/databases")
+        .doesNotContain("ALREADY");
     assertThat(run(apply)).contains(applied, "ALREADY");
 
     try (var files = Files.walk(temp)) {

@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /// What a replica must remember about its state across restarts: that a restore is incomplete, that
-/// a majority outvoted it, which entries it has never applied, and that it bootstraps only on request. Each mark is an empty file in
-/// the snapshot directory. The node and the offline tools use them; a custom storage calls no
-/// method.
+/// a majority outvoted it, which entries it has never applied, and that it bootstraps only on
+/// request. Each mark is an empty file in the snapshot directory. The node and the offline tools
+/// use them; a custom storage calls no method.
 ///
 /// Thread-safe; changes block on disk I/O.
 public final class ReplicaMarks {

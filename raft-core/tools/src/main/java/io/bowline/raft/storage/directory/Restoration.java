@@ -1,6 +1,5 @@
 package io.bowline.raft.storage.directory;
 
-import java.time.Instant;
 import static java.util.Objects.requireNonNull;
 
 import io.bowline.raft.disk.Disk;
@@ -48,6 +47,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.function.ObjDoubleConsumer;
 import java.util.function.UnaryOperator;

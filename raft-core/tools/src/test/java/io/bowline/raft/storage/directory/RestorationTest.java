@@ -1,6 +1,5 @@
 package io.bowline.raft.storage.directory;
 
-import java.time.Instant;
 import static io.bowline.raft.storage.directory.StorageFixture.DIRECTORY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -26,6 +25,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
@@ -42,7 +42,8 @@ class RestorationTest {
           StorageFixture.GROUP,
           StorageFixture.NODE,
           "there:1",
-          GroupSettings.defaults(), 0);
+          GroupSettings.defaults(),
+          0);
   private static final EntryId LAST = new EntryId(7, 3);
 
   private final CrashDisk disk = new CrashDisk();

@@ -516,7 +516,11 @@ public final class ClusterDiagnosis {
         label);
     reportIf(
         Kind.NOT_SERVING,
-        isRunning && isMember && !own.getTrouble().isEmpty() && !StatusCodes.isOutvoted(own) && !group.awaitsBootstrap(seen),
+        isRunning
+            && isMember
+            && !own.getTrouble().isEmpty()
+            && !StatusCodes.isOutvoted(own)
+            && !group.awaitsBootstrap(seen),
         "%s is not serving (%s): see docs/operations/health.md",
         label,
         StatusNotes.formatTrouble(own));

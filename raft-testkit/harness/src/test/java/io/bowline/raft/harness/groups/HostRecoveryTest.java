@@ -199,7 +199,8 @@ class HostRecoveryTest {
             group,
             survivor.id,
             Names.address(survivor.slot),
-            GroupSettings.defaults(), 0),
+            GroupSettings.defaults(),
+            0),
         random);
   }
 }

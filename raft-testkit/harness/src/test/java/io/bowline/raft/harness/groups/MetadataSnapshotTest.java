@@ -685,7 +685,8 @@ class MetadataSnapshotTest {
             GROUP,
             machine.id,
             Names.address(machine.slot),
-            GroupSettings.defaults(), 0),
+            GroupSettings.defaults(),
+            0),
         random);
     machine.start();
 

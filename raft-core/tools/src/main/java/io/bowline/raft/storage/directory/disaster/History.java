@@ -37,7 +37,7 @@ record History(
     EntryId stopBefore = choices.stopBefore();
     if (stopBefore != null && isLeftBehind(stopBefore, all, replacements)) {
       findings.refuse(
-          "%s cannot stop before %s, because an earlier plan has already replaced the group with that entry, and the new group has run. Plan without --stop-before and --bootstrap-id, to keep the new group's writes: see docs/operations/failing-command.md#a-host-missed-the-plan"
+          "%s cannot stop before %s, because an earlier plan has already replaced the group with that entry, and the new group has run. If only a host missed that plan, see docs/operations/recover.md#a-host-missed-the-plan. Otherwise plan without --stop-before and --bootstrap-id, to keep the new group's writes"
               .formatted(group, stopBefore));
       return new History(group, null, List.of(), all, replacements);
     }

@@ -63,16 +63,12 @@ public final class PlanFormat {
             .filter(line -> line.startsWith(COMMENT))
             .map(line -> line.substring(COMMENT.length()));
     if (!plan.refusals().isEmpty()
-        || !decisionsIn(read).equals(decisionsIn(PlanText.of(plan).lines()))) {
+        || !PlanText.decisionsIn(read).equals(PlanText.decisionsIn(PlanText.of(plan).lines()))) {
       throw new IllegalArgumentException(
           "this release would decide otherwise than the plan says: use the same version of bowline"
               + " on every host, and plan again. If an apply is unfinished, first finish it with the release that began it");
     }
     return plan;
-  }
-
-  private static List<String> decisionsIn(Stream<String> lines) {
-    return lines.map(String::strip).filter(PlanText.DECISION.asMatchPredicate()).toList();
   }
 
   private static Choices parseChoices(Fields in) {

@@ -15,9 +15,7 @@ import java.util.stream.Stream;
 
 /// Describes a plan for the operator, with one fact on each line.
 public final class PlanText {
-  /// Matches the lines that state a decision. [PlanFormat] compares them with those of earlier
-  /// releases, so their text must not change.
-  static final Pattern DECISION =
+  private static final Pattern DECISION =
       Pattern.compile("(recovers|restores|leaves|DROPS|GIVES UP|FIRST COPY) .*", Pattern.DOTALL);
 
   private final StringBuilder text = new StringBuilder();
@@ -37,6 +35,17 @@ public final class PlanText {
     }
     plan.refusals().forEach(refusal -> out.add("REFUSED", refusal));
     return out.text.toString();
+  }
+
+  /// Returns the lines that state a decision. [PlanFormat] compares them with those of earlier
+  /// releases, so their text must not change. The result omits the last kept entry, which older
+  /// plans lack, and which the line `DROPS` implies.
+  static List<String> decisionsIn(Stream<String> lines) {
+    return lines
+        .map(String::strip)
+        .filter(DECISION.asMatchPredicate())
+        .map(line -> line.replaceFirst(" up to \\d+@\\d+, from ", ", from "))
+        .toList();
   }
 
   private void addReport(Report report) {
@@ -66,9 +75,10 @@ public final class PlanText {
     switch (decision) {
       case Decision.Replace replace -> {
         Recipe recipe = replace.recipe();
+        String limit = replace.droppedFile() == null ? "" : " up to " + replace.kept();
         add(
             recipe.isRecovery() ? "recovers" : "restores",
-            decision.group() + " on " + recipe.end().node() + ", from " + recipe);
+            decision.group() + " on " + recipe.end().node() + limit + ", from " + recipe);
         if (replace.droppedFile() != null) {
           add(
               "DROPS",

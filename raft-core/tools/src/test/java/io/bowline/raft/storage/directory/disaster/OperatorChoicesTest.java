@@ -124,6 +124,7 @@ class OperatorChoicesTest {
     left.add(Kind.ARCHIVE, "n1", "8@1");
 
     assertThat(left.text())
+        .contains("recovers g on n2 up to 6@1, from n2's log at 11@2")
         .contains("DROPS the entries 7 to 11 of g", "g keeps every acknowledged write");
   }
 
@@ -190,7 +191,7 @@ class OperatorChoicesTest {
   void repeatedDropIsRefusedOnceTheNewGroupHasRun() {
     addGroupAfterADrop();
     addHalted("n2", "n3");
-    String remedy = "Plan without --stop-before";
+    String remedy = "plan without --stop-before";
     assertThat(left.text()).containsOnlyOnce("REFUSED").contains(remedy);
 
     left.accepted.add(Disaster.GROUP);

@@ -247,7 +247,12 @@ final class DirectoryApplier {
             ? "no group, so its node will rejoin empty"
             : "%d group%s: %d new and %d kept"
                 .formatted(groups, groups == 1 ? "" : "s", builds.size(), keptGroups().size());
-    return "After the plan, %s has %s. The old files move to %s."
-        .formatted(directory.path(), result, folder.oldFiles());
+    String oldDatabases =
+        directory.databases() == null
+            ? ""
+            : ", and any old databases to "
+                + new DatabaseFolders(disk, directory).movedBy(folder.code());
+    return "After the plan, %s has %s. The old log files move to %s%s."
+        .formatted(directory.path(), result, folder.oldFiles(), oldDatabases);
   }
 }

@@ -135,7 +135,8 @@ public record PlanApplier(
       throw new IllegalArgumentException(
           path
               + " or its databases have changed since their report, as after a start. Report every"
-              + " host again, make a new plan, and apply that on all of them");
+              + " host again, make a new plan, and apply that on all of them. If the new group already"
+              + " runs, see docs/operations/recover.md#a-host-missed-the-plan instead");
     }
   }
 
