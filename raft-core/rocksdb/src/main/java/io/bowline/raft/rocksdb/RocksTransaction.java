@@ -60,6 +60,9 @@ public final class RocksTransaction extends RocksView {
   /// The sum of [#writtenBytes] over the finished commands and timers of this batch.
   long keptBytes;
 
+  /// The [#stateHash] without the writes of the current command, or null if nobody has asked.
+  @Nullable Long keptHash;
+
   /// The size of the rows returned since the latest handler began. A rollback does not reset it,
   /// because the handler may still hold those rows.
   private long readBytes;
@@ -219,12 +222,34 @@ public final class RocksTransaction extends RocksView {
   /// Ends a command or a timer: sends its signals, and puts its writes beyond a rollback.
   void keepChanges() {
     keptBytes += writtenBytes;
+    if (keptHash != null) {
+      keptHash += hashChangeOfCommand();
+    }
     decodingFailure = null; // Replicas form different batches, so it must not outlast the command.
     overwritten.clear();
     writtenBytes = 0;
     timerGapRepairs.clear();
     signals.forEach(batch::signal);
     signals.clear();
+  }
+
+  @Override
+  long stateHash() {
+    if (keptHash == null) {
+      keptHash = super.stateHash() - hashChangeOfCommand();
+    }
+    return keptHash + hashChangeOfCommand();
+  }
+
+  private long hashChangeOfCommand() {
+    long change = 0;
+    for (var row : overwritten.entrySet()) {
+      byte[] key = row.getKey();
+      Optional<byte[]> previous = row.getValue();
+      change += hashOf(key, Objects.requireNonNull(changes.get(key)).orElse(null));
+      change -= hashOf(key, previous != null ? previous.orElse(null) : valueBeforeChanges(key));
+    }
+    return change;
   }
 
   /// Wakes the watches whose topic is a prefix of the key; see [CommittedBatch#signal].

@@ -22,12 +22,14 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Spliterator;
+import java.util.SplittableRandom;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /// Reads the tables. A view and its streams are valid only during the call that received the view,
@@ -210,6 +212,29 @@ public sealed class RocksView permits RocksTransaction {
   final Stream<Map.Entry<byte[], byte[]>> entries(KeySpan span) {
     requireUsable();
     return StreamSupport.stream(new Scan(span), false);
+  }
+
+  /// Returns the sum of the rows' hashes. A sum lets a transaction update it row by row.
+  long stateHash() {
+    return entries(KeySpan.ALL).mapToLong(row -> hashOf(row.getKey(), row.getValue())).sum();
+  }
+
+  /// Returns 0 for an absent row.
+  static long hashOf(byte[] key, byte @Nullable [] value) {
+    if (value == null) {
+      return 0;
+    }
+    CRC32C checksum = new CRC32C();
+    checksum.update(key);
+    checksum.update(value);
+    // A CRC is linear, so two rows that swap their values could otherwise keep their sum.
+    return new SplittableRandom(checksum.getValue() | (long) key.length << 32).nextLong();
+  }
+
+  /// Returns a key's value without [#changes], or null if it has none.
+  final byte @Nullable [] valueBeforeChanges(byte[] key) {
+    Optional<byte[]> value = held.get(key);
+    return value != null ? value.orElse(null) : reader.get(key);
   }
 
   final void reportUsesTo(TableChecker tableChecker) {

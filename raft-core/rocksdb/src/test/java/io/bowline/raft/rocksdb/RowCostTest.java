@@ -8,14 +8,10 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Command;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.Reply;
-import io.bowline.raft.rocksdb.engine.Engine;
 import io.bowline.raft.rocksdb.engine.MemoryEngine;
 import io.bowline.raft.runtime.call.CallStore;
 import io.bowline.raft.runtime.date.GroupDate;
-import java.lang.reflect.Proxy;
 import java.time.Instant;
-import java.util.Collection;
-import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -24,7 +20,7 @@ class RowCostTest {
   private static final CommandType<Long, Boolean> FILL =
       CommandType.of("fill", Codec.int64(), Codec.bool());
 
-  private long rows;
+  private final RowCounter counter = new RowCounter();
 
   @Test
   void timerTouchesAsManyRowsAmongTenThousandAsAmongAThousand() throws Exception {
@@ -48,16 +44,15 @@ class RowCostTest {
               return true;
             });
     RocksStateMachine<Command, Reply> state =
-        RocksStateMachine.create(
-            counting(Engine.class, new MemoryEngine()), service.newApplication());
+        RocksStateMachine.create(counter.wrap(new MemoryEngine()), service.newApplication());
     for (long first = 1_000; first <= timers; first += 1_000) {
       applyAtFeatureLevel(state, 4, FILL.command(first));
     }
 
-    rows = 0;
+    counter.rows = 0;
     applyAtFeatureLevel(state, 4, Alarms.SET.command(5L));
     applyAtFeatureLevel(state, 4, GroupDate.correction(5).toCommand());
-    long touched = rows;
+    long touched = counter.rows;
 
     assertThat(state.<Long>inspect(view -> view.scan(Alarms.HISTORY).count())).isOne();
     assertThat(touched).isPositive();
@@ -94,34 +89,14 @@ class RowCostTest {
                   return true;
                 });
     RocksStateMachine<Command, Reply> state =
-        RocksStateMachine.create(
-            counting(Engine.class, new MemoryEngine()), service.newApplication());
+        RocksStateMachine.create(counter.wrap(new MemoryEngine()), service.newApplication());
     for (long first = 0; first < calls; first += 1_000) {
       applyAtFeatureLevel(state, 4, FILL.command(first));
     }
 
-    rows = 0;
+    counter.rows = 0;
     assertThat(((CallStore) state).backlog("jobs", 0, 128).ready()).hasSize(128);
-    assertThat(rows).isGreaterThan(128);
-    return rows;
-  }
-
-  private <T> T counting(Class<T> type, T target) {
-    return type.cast(
-        Proxy.newProxyInstance(
-            type.getClassLoader(),
-            new Class<?>[] {type},
-            (_, method, arguments) -> {
-              Object result = method.invoke(target, arguments);
-              switch (method.getName()) {
-                case "get" -> rows++;
-                case "readPage" -> rows += ((Collection<?>) arguments[2]).size();
-                case "write" -> rows += ((Map<?, ?>) arguments[0]).size();
-                case "latest" -> result = counting(Engine.Reader.class, (Engine.Reader) result);
-                case "openView" -> result = counting(Engine.View.class, (Engine.View) result);
-                default -> {}
-              }
-              return result;
-            }));
+    assertThat(counter.rows).isGreaterThan(128);
+    return counter.rows;
   }
 }

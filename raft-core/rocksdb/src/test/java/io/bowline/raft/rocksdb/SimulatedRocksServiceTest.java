@@ -2,6 +2,7 @@ package io.bowline.raft.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Command;
@@ -64,6 +65,37 @@ class SimulatedRocksServiceTest {
     assertThat(run(PLAN, touching(ServiceUnderTest.of(diverging)).hashedBy(_ -> 0)).failure())
         .isNull();
     assertThat(run(PLAN, touching(ServiceUnderTest.of(diverging::inMemory))).failure()).isNull();
+  }
+
+  @Test
+  void wrongRowIsFoundAlthoughTheNextCommandOverwritesIt() {
+    AtomicLong localClock = new AtomicLong();
+    RocksService diverging =
+        RocksService.of(TOUCHED)
+            .command(
+                TOUCH,
+                (key, tx) -> {
+                  touch("shared", key.equals("key20") ? localClock.incrementAndGet() : 0, tx);
+                  return touch(key, 0, tx);
+                });
+    var service = ServiceUnderTest.of(diverging).asking((_, n) -> TOUCH.command("key" + n));
+
+    assertThat(run(PLAN, service).failure())
+        .hasMessageStartingWith("STATE_MACHINE_EQUALITY")
+        .hasMessageContaining("key20");
+  }
+
+  @Test
+  void inspectTakesABlockOfAssertions() {
+    var machine = SERVICE.inMemory();
+    machine.call(TOUCH, "key");
+
+    assertThatThrownBy(() ->
+            machine.inspect(view -> {
+              assertThat(view.get(TOUCHED, "key")).isPresent();
+              assertThat(view.get(TOUCHED, "other")).as("second row").isPresent();
+            }))
+        .hasMessageContaining("second row");
   }
 
   @Test

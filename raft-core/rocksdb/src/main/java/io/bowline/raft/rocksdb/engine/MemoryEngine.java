@@ -3,6 +3,7 @@ package io.bowline.raft.rocksdb.engine;
 import io.bowline.raft.model.StateRecord;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
@@ -10,11 +11,13 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.SplittableRandom;
-import java.util.TreeMap;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /// An engine on the heap, for the simulator. It is deterministic, and can lose unsynced writes.
-/// Each view copies the tables, so it suits only small states.
+///
+/// A view copies nothing when it opens. It reads the current tables, and keeps only the old values
+/// of the rows that are written while it is open.
 public final class MemoryEngine implements Engine {
   /// Older writes become durable without a sync, as when RocksDB flushes a full write buffer.
   private static final int MAX_UNSYNCED_WRITES = 256;
@@ -26,10 +29,14 @@ public final class MemoryEngine implements Engine {
 
   private final NavigableMap<byte[], byte[]> tables = KeySpan.newMap();
   private final NavigableMap<byte[], byte[]> records = KeySpan.newMap();
-  private final Reader latest = new MapView(tables);
+  private final Reader latest = new MapView();
+  private final List<MapView> openViews = new ArrayList<>();
 
   /// One element for each write that is not durable, oldest first.
   private final Deque<Undo> unsynced = new ArrayDeque<>();
+
+  /// The total length of the keys and values in [#tables].
+  private long tableBytes;
 
   private long writeCount;
   private boolean closed;
@@ -38,6 +45,7 @@ public final class MemoryEngine implements Engine {
   public synchronized MemoryEngine afterCrash() {
     MemoryEngine survivor = new MemoryEngine();
     survivor.tables.putAll(tables);
+    survivor.tableBytes = tableBytes;
     survivor.records.putAll(records);
     survivor.writeCount = writeCount + 1;
     SplittableRandom random = new SplittableRandom(writeCount);
@@ -45,8 +53,8 @@ public final class MemoryEngine implements Engine {
     Iterator<Undo> newestFirst = unsynced.descendingIterator();
     for (int i = 0; i < lost; i++) {
       Undo undo = newestFirst.next();
-      change(survivor.tables, undo.tables());
-      change(survivor.records, undo.records());
+      change(survivor::setRow, undo.tables());
+      change(survivor::setRecord, undo.records());
     }
     return survivor;
   }
@@ -59,7 +67,9 @@ public final class MemoryEngine implements Engine {
   @Override
   public synchronized View openView() {
     requireOpen();
-    return new MapView(new TreeMap<>(tables));
+    MapView view = new MapView();
+    openViews.add(view);
+    return view;
   }
 
   @Override
@@ -78,20 +88,42 @@ public final class MemoryEngine implements Engine {
     for (StateRecord record : newRecords) {
       recordChanges.put(record.key(), Optional.ofNullable(record.value()));
     }
-    unsynced.add(new Undo(change(tables, changes), change(records, recordChanges)));
+    unsynced.add(new Undo(change(this::setRow, changes), change(this::setRecord, recordChanges)));
     writeCount++;
     markDurable(writeCount - MAX_UNSYNCED_WRITES);
   }
 
   /// Makes the changes, and returns those that undo them.
   private static NavigableMap<byte[], Optional<byte[]>> change(
-      NavigableMap<byte[], byte[]> target, NavigableMap<byte[], Optional<byte[]>> changes) {
+      BiFunction<byte[], Optional<byte[]>, Optional<byte[]>> setter,
+      NavigableMap<byte[], Optional<byte[]>> changes) {
     NavigableMap<byte[], Optional<byte[]>> undo = KeySpan.newMap();
-    changes.forEach((key, value) -> {
-      byte[] old = value.isPresent() ? target.put(key, value.get()) : target.remove(key);
-      undo.put(key, Optional.ofNullable(old));
-    });
+    changes.forEach((key, value) -> undo.put(key, setter.apply(key, value)));
     return undo;
+  }
+
+  /// Writes or deletes a row, and returns its old value. Every change of a row passes through here.
+  private Optional<byte[]> setRow(byte[] key, Optional<byte[]> value) {
+    Optional<byte[]> old = set(tables, key, value);
+    tableBytes += bytesOf(key, value) - bytesOf(key, old);
+    openViews.forEach(view -> view.oldValues.putIfAbsent(key, old));
+    return old;
+  }
+
+  private Optional<byte[]> setRecord(byte[] key, Optional<byte[]> value) {
+    return set(records, key, value);
+  }
+
+  private static Optional<byte[]> set(Map<byte[], byte[]> map, byte[] key, Optional<byte[]> value) {
+    return Optional.ofNullable(value.isPresent() ? map.put(key, value.get()) : map.remove(key));
+  }
+
+  private static long bytesOf(byte[] key, Optional<byte[]> value) {
+    return value.isPresent() ? (long) key.length + value.get().length : 0;
+  }
+
+  private void clearTables() {
+    List.copyOf(tables.keySet()).forEach(key -> setRow(key, Optional.empty()));
   }
 
   @Override
@@ -111,9 +143,9 @@ public final class MemoryEngine implements Engine {
   public synchronized void replaceTables(EntrySource entries) throws IOException {
     requireOpen();
     unsynced.clear();
-    tables.clear();
+    clearTables();
     for (var entry = entries.next(); entry != null; entry = entries.next()) {
-      tables.put(entry.getKey(), entry.getValue());
+      setRow(entry.getKey(), Optional.of(entry.getValue()));
     }
   }
 
@@ -121,16 +153,14 @@ public final class MemoryEngine implements Engine {
   public synchronized void recreate() {
     requireOpen();
     unsynced.clear();
-    tables.clear();
+    clearTables();
     records.clear();
   }
 
   @Override
   public synchronized long estimatedBytes() {
     requireOpen();
-    return tables.entrySet().stream()
-        .mapToLong(entry -> (long) entry.getKey().length + entry.getValue().length)
-        .sum();
+    return tableBytes;
   }
 
   @Override
@@ -146,18 +176,17 @@ public final class MemoryEngine implements Engine {
   }
 
   private final class MapView implements View {
-    private final NavigableMap<byte[], byte[]> entries;
-    private volatile boolean released;
+    /// Hides the rows that have changed since the view opened. An empty value is an absent row.
+    private final NavigableMap<byte[], Optional<byte[]>> oldValues = KeySpan.newMap();
 
-    MapView(NavigableMap<byte[], byte[]> entries) {
-      this.entries = entries;
-    }
+    private boolean released;
 
     @Override
     public byte @Nullable [] get(byte[] key) {
       synchronized (MemoryEngine.this) {
         requireUsable();
-        return entries.get(key);
+        Optional<byte[]> old = oldValues.get(key);
+        return old != null ? old.orElse(null) : tables.get(key);
       }
     }
 
@@ -165,7 +194,24 @@ public final class MemoryEngine implements Engine {
     public boolean readPage(KeySpan span, int limit, Deque<Map.Entry<byte[], byte[]>> page) {
       synchronized (MemoryEngine.this) {
         requireUsable();
-        return Reader.copyPage(span.partOf(entries), limit, page);
+        if (span.firstIn(oldValues) == null) {
+          return Reader.copyPage(span.partOf(tables), limit, page);
+        }
+        for (KeySpan rest = span; page.size() < limit; ) {
+          var current = rest.firstIn(tables);
+          var old = rest.firstIn(oldValues);
+          if (old != null
+              && (current == null || rest.compare(old.getKey(), current.getKey()) <= 0)) {
+            old.getValue().ifPresent(value -> page.add(Map.entry(old.getKey(), value)));
+            rest = rest.past(old.getKey());
+          } else if (current != null) {
+            page.add(current);
+            rest = rest.past(current.getKey());
+          } else {
+            return false;
+          }
+        }
+        return true;
       }
     }
 
@@ -178,7 +224,10 @@ public final class MemoryEngine implements Engine {
 
     @Override
     public void close() {
-      released = true;
+      synchronized (MemoryEngine.this) {
+        released = true;
+        openViews.remove(this);
+      }
     }
   }
 }
