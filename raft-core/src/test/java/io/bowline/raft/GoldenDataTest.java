@@ -55,7 +55,8 @@ import org.junit.jupiter.params.provider.CsvSource;
   "4eb4bbc8, 3",
   "712cc152, 3",
   "e1caec45, 3",
-  "2b2b76ac, 3"
+  "2b2b76ac, 3",
+  "6e9b7a4d, 4"
 })
 class GoldenDataTest {
   private static final NodeId N1 = NodeId.of("n1");

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// Starts the first node on the directories into which [GoldenDataWriter] imported files with a
 /// released build. As with [GoldenDataTest], never regenerate the data.
 @ParameterizedClass
-@ValueSource(strings = {"4eb4bbc8", "712cc152", "e1caec45", "2b2b76ac"})
+@ValueSource(strings = {"4eb4bbc8", "712cc152", "e1caec45", "2b2b76ac", "6e9b7a4d"})
 class GoldenImportTest {
   private final LoopbackNetwork network = new LoopbackNetwork();
   private final GoldenDataHost n1;

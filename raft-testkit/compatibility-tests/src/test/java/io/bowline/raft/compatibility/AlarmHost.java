@@ -1,8 +1,11 @@
 package io.bowline.raft.compatibility;
 
 import io.bowline.raft.GroupAdmin;
+import io.bowline.raft.GroupFactory;
+import io.bowline.raft.HostDirectory;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
+import io.bowline.raft.compatibility.GoldenDisaster.Layout;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
@@ -29,9 +32,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 
-/// A host whose wall clock is shifted, with a service whose second version adds dates. The first
-/// version also runs on the last release.
+/// A host whose wall clock is shifted, with a service that uses dates. The same class file runs on
+/// the last release and on this build.
 final class AlarmHost implements AutoCloseable {
+  private static final GroupId MAIN = GroupId.of("main");
   private static final Table<Long, String> EVENTS =
       Table.of("events", KeyCodec.int64(), Codec.utf8());
   private static final CommandType<String, String> NOTE =
@@ -40,32 +44,26 @@ final class AlarmHost implements AutoCloseable {
       CommandType.of("set", Codec.utf8(), Codec.utf8()).since(2);
   private static final QueryType<String, String> LIST =
       QueryType.of("list", Codec.utf8(), Codec.utf8());
-  private static final RocksService FIRST_VERSION =
+  private static final DateTable<String> DUE = DateTable.of("due", KeyCodec.utf8());
+  private static final RocksService SERVICE =
       RocksService.of(EVENTS)
           .command(NOTE, AlarmHost::append)
           .scan(
-              LIST, (view, _) -> view.scan(EVENTS).map(row -> row.getValue()).toList().toString());
-
-  /// A class of its own, which the last release never loads.
-  private static final class SecondVersion {
-    static final DateTable<String> DUE = DateTable.of("due", KeyCodec.utf8());
-    static final RocksService SERVICE =
-        FIRST_VERSION
-            .command(
-                SET,
-                (instant, tx) -> {
-                  DUE.schedule(tx, instant, Instant.parse(instant));
-                  return append("set at " + tx.now(), tx);
-                })
-            .timers(DUE, (instant, tx) -> append("fired " + instant + " at " + tx.now(), tx));
-  }
+              LIST, (view, _) -> view.scan(EVENTS).map(row -> row.getValue()).toList().toString())
+          .command(
+              SET,
+              (instant, tx) -> {
+                DUE.schedule(tx, instant, Instant.parse(instant));
+                return append("set at " + tx.now(), tx);
+              })
+          .timers(DUE, (instant, tx) -> append("fired " + instant + " at " + tx.now(), tx));
 
   private final NodeEnvironment environment = NodeEnvironment.real("alarms", null, new FileDisk());
   private final Membership members;
   private final RaftHost host;
   private final RaftNode<Command, Reply> node;
 
-  AlarmHost(Path directory, String list, String id, boolean usesDates, Duration clockError)
+  AlarmHost(Path directory, Layout layout, String list, String id, Duration clockError)
       throws Exception {
     members = Membership.parse(list);
     GrpcTransport transport =
@@ -84,20 +82,19 @@ final class AlarmHost implements AutoCloseable {
                         : method.invoke(environment, arguments)));
     host = builder.open();
     transport.serveAdmin(host);
-    RocksService service = usesDates ? SecondVersion.SERVICE : FIRST_VERSION;
     StorageOptions options = StorageOptions.defaults().withSegmentBytes(64 << 10);
     boolean isNew = !Files.exists(Files.createDirectories(directory).resolve("main"));
-    var main =
-        host.group(GroupId.of("main"), service)
-            .directory(directory.resolve("main"))
-            .storageOptions(options);
+    GroupFactory groups =
+        (_, group) -> host.group(group, SERVICE).directory(directory.resolve(group.value()));
+    HostDirectory shared = host.directory(directory.resolve("shared"), options, groups);
+    var main = host.group(MAIN, SERVICE).directory(directory.resolve("main"));
+    if (layout == Layout.HOST) {
+      main.storage(shared.place(MAIN));
+    } else {
+      main.storageOptions(options);
+    }
     node = isNew ? main.bootstrap(members) : main.resume();
-    host.directory(
-            directory.resolve("shared"),
-            options,
-            (_, group) -> host.group(group, service).directory(directory.resolve(group.value())))
-        .resumeAll(_ -> {})
-        .join();
+    shared.resumeAll(_ -> {}).join();
   }
 
   private static String append(String event, RocksTransaction tx) {
@@ -105,14 +102,14 @@ final class AlarmHost implements AutoCloseable {
     return event;
   }
 
-  /// Arguments: `DIRECTORY MEMBERS ID USES_DATES CLOCK_ERROR`.
+  /// Arguments: `DIRECTORY LAYOUT MEMBERS ID CLOCK_ERROR`.
   public static void main(String[] args) throws Exception {
     try (var host =
         new AlarmHost(
             Path.of(args[0]),
-            args[1],
+            Layout.valueOf(args[1]),
             args[2],
-            Boolean.parseBoolean(args[3]),
+            args[3],
             Duration.parse(args[4]))) {
       CounterProcess.serve(host::answer);
     }
@@ -127,8 +124,7 @@ final class AlarmHost implements AutoCloseable {
               node.readStale(LIST, "").join().toString().replaceAll(".*reply=(\\[.*?]).*", "$1");
           case "isLeader" -> node.isLeader();
           case "transfer" -> node.admin().transfer(NodeId.of(request[1])).join();
-          case "raiseFeature" -> node.admin().raiseFeatureLevel(4).join();
-          case "raiseApplication" -> node.admin().raiseApplicationLevel(2).join();
+          case "raiseFeature" -> node.admin().raiseFeatureLevel(Membership.FEATURE_LEVEL).join();
           case "create" ->
               GroupAdmin.of(host, Duration.ofMinutes(1))
                   .create(GroupId.of(request[1]), members)

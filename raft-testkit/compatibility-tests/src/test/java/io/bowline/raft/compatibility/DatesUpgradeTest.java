@@ -7,6 +7,7 @@ import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.bowline.raft.compatibility.GoldenDisaster.Layout;
 import io.bowline.raft.compatibility.MixedProcesses.Version;
 import io.bowline.raft.fixtures.NodeProcess;
 import io.bowline.raft.fixtures.Ports;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/// Takes three processes with different clocks from the last release to a service with dates.
+/// Upgrades a service with dates from the last release, on three processes with different clocks.
 @Tag("long")
 class DatesUpgradeTest {
   private static final List<Duration> CLOCK_ERRORS =
@@ -56,18 +57,23 @@ class DatesUpgradeTest {
       restart(id, RELEASED);
     }
     askLeader(1, "note old", "^Committed");
-    restart(0, CURRENT);
-    askLeader(0, "note mixed", "^Committed");
-    assertThat(ask(0, "create second")).isEqualTo("{}");
-    restart(0, RELEASED);
-    askLeader(0, "note back", "^Committed");
-    assertThat(ask(0, "levels")).isEqualTo("[3, 3]");
+    askLeader(1, "set 2999-01-01T00:00:00Z", "^Committed");
+    // The member with the lowest ID chooses a new group's level, so each release gets that turn.
+    for (int upgraded = 0; upgraded < 2; upgraded++) {
+      restart(upgraded, CURRENT);
+      askLeader(upgraded, "note mixed", "^Committed");
+      askLeader(upgraded, "set 2999-01-01T00:00:00Z", "^Committed");
+      assertThat(ask(upgraded, "create by-n" + upgraded)).isEqualTo("{}");
+      restart(upgraded, RELEASED);
+      askLeader(upgraded, "note back", "^Committed");
+    }
+    for (int id = 0; id < 3; id++) {
+      assertThat(ask(id, "levels")).isEqualTo("[4, 4, 4]");
+    }
 
     for (int id = 0; id < 3; id++) {
       restart(id, CURRENT);
     }
-    askLeader(0, "raiseApplication", "^Done");
-    askLeader(0, "set " + Instant.now(), "raise-feature-level 4");
     askLeader(0, "raiseFeature", "^Done");
     assertDoctorNamesTheWrongClock();
 
@@ -125,9 +131,9 @@ class DatesUpgradeTest {
             "n" + id,
             AlarmHost.class.getName(),
             directory.resolve("n" + id).toString(),
+            (id == 1 ? Layout.HOST : Layout.GROUP).name(),
             members,
             "n" + id,
-            String.valueOf(version == CURRENT),
             CLOCK_ERRORS.get(id).toString()));
   }
 

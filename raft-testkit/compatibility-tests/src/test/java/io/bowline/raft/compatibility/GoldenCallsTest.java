@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import io.bowline.raft.CallPerformer;
+import io.bowline.raft.compatibility.GoldenDisaster.Layout;
 import io.bowline.raft.compatibility.InvoiceHost.Charging;
 import io.bowline.raft.fixtures.Ports;
 import java.nio.file.Path;
@@ -15,16 +16,24 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/// Opens the files that the first build with calls wrote through [InvoiceHost]. As with
-/// [GoldenDatabaseTest], never regenerate the data.
+/// Opens the files that [GoldenServiceWriter] left with pending calls. As with [GoldenDatabaseTest],
+/// never regenerate the data.
 @Tag("slow")
 class GoldenCallsTest {
   @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void eachPendingCallResumesInItsState(boolean replaysLog, @TempDir Path data) throws Exception {
-    ReleasedBuild.unzip(Path.of("src/test/resources/golden/level-4-calls.zip"), data);
+  @CsvSource({
+    "level-4-calls, '', GROUP, false",
+    "level-4-calls, '', GROUP, true",
+    "6e9b7a4d-services, calls-group, GROUP, false",
+    "6e9b7a4d-services, calls-group, GROUP, true",
+    "6e9b7a4d-services, calls-host, HOST, false",
+    "6e9b7a4d-services, calls-host, HOST, true"
+  })
+  void eachPendingCallResumesInItsState(String archive, String folder, Layout layout, boolean replaysLog, @TempDir Path root) throws Exception {
+    ReleasedBuild.unzip(Path.of("src/test/resources/golden", archive + ".zip"), root);
+    Path data = root.resolve(folder);
     if (replaysLog) {
       MoreFiles.deleteRecursively(
           data.resolve("main/database"), RecursiveDeleteOption.ALLOW_INSECURE);
@@ -37,7 +46,7 @@ class GoldenCallsTest {
         };
 
     String members = "n0=127.0.0.1:" + Ports.free(1).getFirst();
-    try (var host = new InvoiceHost(data, members, "n0", on -> Charging.group(on, 2, gateway))) {
+    try (var host = new InvoiceHost(data, layout, members, "n0", on -> Charging.group(on, 2, gateway))) {
       await().atMost(TIMEOUT).until(() -> host.answer("bill", "release").startsWith("Committed"));
       await()
           .atMost(TIMEOUT)

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 class GoldenCrashTest {
   @ParameterizedTest
-  @ValueSource(strings = {"712cc152", "e1caec45", "2b2b76ac"})
+  @ValueSource(strings = {"712cc152", "e1caec45", "2b2b76ac", "6e9b7a4d"})
   void killedGroupKeepsEveryAcknowledgedWrite(String release, @TempDir Path data) throws Exception {
     ReleasedBuild.unzip(Path.of("src/test/resources/golden", release + "-killed.zip"), data);
 

@@ -29,7 +29,9 @@ import org.junit.jupiter.params.provider.CsvSource;
   "e1caec45, GROUP",
   "e1caec45, HOST",
   "2b2b76ac, GROUP",
-  "2b2b76ac, HOST"
+  "2b2b76ac, HOST",
+  "6e9b7a4d, GROUP",
+  "6e9b7a4d, HOST"
 })
 class GoldenDisasterTest {
   private final String release;

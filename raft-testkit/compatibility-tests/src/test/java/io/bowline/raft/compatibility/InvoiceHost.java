@@ -6,6 +6,7 @@ import io.bowline.raft.CallPerformer;
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
+import io.bowline.raft.compatibility.GoldenDisaster.Layout;
 import io.bowline.raft.grpc.GrpcTransport;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
@@ -31,8 +32,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
 
-/// A host of a service that charges invoices from its second version on. The first version also
-/// runs on the last release. The third only marks each receipt, from application level 3.
+/// A host of a service that charges invoices from its second version on. The third only marks each
+/// receipt, from application level 3. The same class file runs on the last release and on this build.
 final class InvoiceHost implements AutoCloseable {
   /// Each invoice's receipts, which are empty until it is settled.
   private static final Table<String, String> RECEIPTS =
@@ -47,7 +48,7 @@ final class InvoiceHost implements AutoCloseable {
           .command(CommandType.of("ping", Codec.bool(), Codec.bool()), (_, _) -> true)
           .scan(LIST, (view, _) -> view.scan(RECEIPTS).toList().toString());
 
-  /// A class of its own, which the last release never loads.
+  /// The versions from the second on.
   static final class Charging {
     static final CallTable<String, String> CHARGES =
         CallTable.of("charges", Codec.utf8(), Codec.utf8());
@@ -94,6 +95,7 @@ final class InvoiceHost implements AutoCloseable {
 
   InvoiceHost(
       Path directory,
+      Layout layout,
       String list,
       String id,
       Function<RaftHost, GroupBuilder<Command, Reply>> group)
@@ -107,16 +109,20 @@ final class InvoiceHost implements AutoCloseable {
             .node(NodeId.of(id))
             .transport(transport)
             .open();
+    transport.serveAdmin(host);
     boolean isNew = !Files.exists(Files.createDirectories(directory).resolve("main"));
-    var main =
-        group
-            .apply(host)
-            .directory(directory.resolve("main"))
-            .storageOptions(StorageOptions.defaults().withSegmentBytes(64 << 10));
+    StorageOptions options = StorageOptions.defaults().withSegmentBytes(64 << 10);
+    var main = group.apply(host).directory(directory.resolve("main"));
+    if (layout == Layout.HOST) {
+      var shared = host.directory(directory.resolve("shared"), options, (_, _) -> main);
+      main.storage(shared.place(GroupId.of("main")));
+    } else {
+      main.storageOptions(options);
+    }
     node = isNew ? main.bootstrap(members) : main.resume();
   }
 
-  /// Arguments: `DIRECTORY MEMBERS ID VERSION GATEWAY_URL`.
+  /// Arguments: `DIRECTORY MEMBERS ID VERSION GATEWAY_URL LAYOUT`.
   public static void main(String[] args) throws Exception {
     int version = Integer.parseInt(args[3]);
     Function<RaftHost, GroupBuilder<Command, Reply>> group =
@@ -124,7 +130,7 @@ final class InvoiceHost implements AutoCloseable {
             version == 1
                 ? host.group(GroupId.of("main"), FIRST_VERSION)
                 : Charging.groupOverHttp(host, version, args[4]);
-    try (var host = new InvoiceHost(Path.of(args[0]), args[1], args[2], group)) {
+    try (var host = new InvoiceHost(Path.of(args[0]), Layout.valueOf(args[5]), args[1], args[2], group)) {
       CounterProcess.serve(host::answer);
     }
   }
@@ -138,7 +144,9 @@ final class InvoiceHost implements AutoCloseable {
                   ? read.reply()
                   : "unavailable";
           case "isLeader" -> node.isLeader();
-          case "raiseFeature" -> node.admin().raiseFeatureLevel(4).join();
+          case "transfer" -> node.admin().transfer(NodeId.of(request[1])).join();
+          case "level" -> node.status().join().membership().settings().featureLevel();
+          case "raiseFeature" -> node.admin().raiseFeatureLevel(Membership.FEATURE_LEVEL).join();
           case "raise" -> node.admin().raiseApplicationLevel(Integer.parseInt(request[1])).join();
           default -> throw new IllegalArgumentException("unknown request " + List.of(request));
         });

@@ -147,9 +147,8 @@ final class ShardHost implements AutoCloseable {
 
   /// Returns the problems of the attempt, or "{}" if it or an earlier one created the group.
   String create(String group) {
-    var problems = GroupAdmin.of(host, TIMEOUT).create(GroupId.of(group)).join().problems();
-    // The release has no GroupsOutcome.existing.
-    return problems.toString().contains("=EXISTS: ") ? "{}" : problems.toString();
+    var outcome = GroupAdmin.of(host, TIMEOUT).create(GroupId.of(group)).join();
+    return outcome.existing() != null ? "{}" : outcome.problems().toString();
   }
 
   /// Returns the placed groups that have a replica here.
