@@ -71,7 +71,7 @@ public final class AutopilotConfig {
   /// that do not support it.
   ///
   /// @param level 1 to [io.bowline.raft.model.Membership#FEATURE_LEVEL], the same on all hosts; by
-  ///   default 0, with which a new group starts at level 4 and no level is raised
+  ///   default 0, with which a new group starts at level 5 and no level is raised
   /// @return a copy with the setting changed
   public AutopilotConfig withFeatureLevel(int level) {
     return with(settings.voters(), level, settings.bootstrap(), settings.dropAfter());

@@ -38,9 +38,8 @@ final class DatabaseTool {
   private static final String LEVELS =
       """
       Give the levels with which the group was bootstrapped:
-        FEATURE_LEVEL      4, unless the service set another; but 3 if preview 16 or an
-                           earlier autopilot bootstrapped the group, and 1 if preview 15
-                           or an earlier release did so without autopilot
+        FEATURE_LEVEL      5, unless the service set another, or the group began on an earlier
+                           release; see docs/operations/recover.md#find-the-levels
         APPLICATION_LEVEL  the highest level that the version which formed the group named in
                            applicationLevel, since, before or a limit; 1 if it named none
       A wrong application level silently changes how the restored group applies commands.\

@@ -157,7 +157,7 @@ class AdminTourTest {
     tour.assertSucceeds("drain n3", "n3 has drained");
     tour.assertSucceeds("undrain n3", "n3 accepts leadership");
     tour.assertSucceeds("set --sessions 20000 --lease-millis 500");
-    tour.assertSucceeds("raise-feature-level 4", "feature level 4");
+    tour.assertSucceeds("raise-feature-level 5", "feature level 5");
     tour.assertSucceeds("raise-application-level 2", "application level 2");
     SettingsView settings = tour.view("orders").getSettings();
     assertThat(

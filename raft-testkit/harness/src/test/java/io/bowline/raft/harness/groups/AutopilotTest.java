@@ -4,6 +4,8 @@ import static io.bowline.raft.harness.groups.AutopilotCluster.listOf;
 import static io.bowline.raft.harness.groups.DamageCluster.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.model.GroupId;
+import io.bowline.raft.GroupAdmin;
 import io.bowline.raft.AutopilotConfig;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.harness.groups.DamageCluster.Layout;
@@ -47,7 +49,7 @@ class AutopilotTest {
 
     assertThat(cluster.bootstrap(1)).isInstanceOf(MembershipOutcome.Done.class);
     assertThat(cluster.bootstrap(1)).isInstanceOf(MembershipOutcome.Done.class);
-    assertThat(cluster.membership().settings().featureLevel()).isEqualTo(4);
+    assertThat(cluster.membership().settings().featureLevel()).isEqualTo(5);
 
     for (int host = 1; host <= 3; host++) {
       cluster.wipe(host);
@@ -233,6 +235,31 @@ class AutopilotTest {
         .singleElement()
         .asString()
         .contains("node n1: the source of the list of hosts has been blocked for 5 s");
+  }
+
+  @Test
+  void placedGroupStartsAtTheLevelOfTheLastReleaseUntilTheRootGroupIsRaised() {
+    AutopilotCluster upgraded = new AutopilotCluster(Layout.HOST_DIRECTORY, 3);
+    List<GroupId> groups = List.copyOf(upgraded.hosts.groups.keySet());
+    upgraded.settings = config -> config.withFeatureLevel(4);
+    upgraded.form();
+    upgraded.settings = config -> config;
+    upgraded.start(1, 2, 3);
+    upgraded.run(20);
+    assertThat(levelOfNewGroup(upgraded, groups.get(1))).isEqualTo(4);
+
+    var root = upgraded.hosts.leader(GROUP).node(GROUP).admin();
+    assertThat(upgraded.hosts.get(() -> root.raiseFeatureLevel(5)))
+        .isInstanceOf(MembershipOutcome.Done.class);
+    upgraded.run(2);
+    assertThat(levelOfNewGroup(upgraded, groups.get(2))).isEqualTo(5);
+  }
+
+  private static int levelOfNewGroup(AutopilotCluster cluster, GroupId group) {
+    GroupAdmin admin = GroupAdmin.of(cluster.host(1).host(), Duration.ofSeconds(5));
+    assertThat(cluster.hosts.get(() -> admin.create(group)).problems()).isEmpty();
+    cluster.hosts.write(group, "first");
+    return cluster.leaderStatus(group).membership().settings().featureLevel();
   }
 
   @Test
