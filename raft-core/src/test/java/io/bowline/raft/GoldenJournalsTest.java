@@ -36,7 +36,8 @@ import org.junit.jupiter.params.provider.ValueSource;
       "4eb4bbc8",
       "712cc152",
       "e1caec45",
-      "2b2b76ac", "6e9b7a4d"
+      "2b2b76ac",
+      "6e9b7a4d"
     })
 class GoldenJournalsTest {
   private final LoopbackNetwork network = new LoopbackNetwork();

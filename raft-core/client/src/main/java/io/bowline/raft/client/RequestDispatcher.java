@@ -341,12 +341,7 @@ final class RequestDispatcher {
   private void onUnknown(
       NodeConnection link, PendingCall call, ClientReply.Unknown unknown, BatchSummary batch) {
     String reason = unknown.reason();
-    // A node of preview 16 sends only the text.
-    boolean isReplyLost =
-        unknown.isReplyLost()
-            || reason.startsWith(ClientReply.Unknown.OVERSIZED_REPLY_PREFIX)
-            || reason.startsWith(ClientReply.Unknown.UNENCODABLE_REPLY_PREFIX);
-    if (!call.isInternal() && isReplyLost) {
+    if (!call.isInternal() && unknown.isReplyLost()) {
       // The call was executed, and every retry would lose its reply in the same way.
       batch.onServed(call);
       if (!call.isCompleted()) {

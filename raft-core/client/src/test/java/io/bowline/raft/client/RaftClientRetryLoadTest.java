@@ -167,14 +167,13 @@ class RaftClientRetryLoadTest extends RaftClientTestBase {
   @Test
   void undeliverableReplyEndsAQueryAsRefusedAndACommandAsUnknown() {
     ScriptedConnection leader = connected();
-    // Released nodes send these prefixes, so the test does not use the constants.
-    String tooLarge = "completed at index 9, but the reply is too large: raise maxReplyBytes";
-    String unencodable = "the command was applied at index 9, but the codec failed";
+    String tooLarge = "the reply is too large: raise maxReplyBytes";
+    String unencodable = "the codec failed";
 
     CompletableFuture<Outcome<String>> query = client.query("x");
-    leader.reply(new ClientReply.Unknown(leader.lastRequest().id(), tooLarge));
+    leader.reply(new ClientReply.Unknown(leader.lastRequest().id(), tooLarge, true));
     CompletableFuture<Outcome<String>> command = client.submit("x");
-    leader.reply(new ClientReply.Unknown(leader.lastRequest().id(), unencodable));
+    leader.reply(new ClientReply.Unknown(leader.lastRequest().id(), unencodable, true));
     time.settle();
 
     assertThat(refusal(query)).isEqualTo(new Refusal.Invalid(tooLarge));

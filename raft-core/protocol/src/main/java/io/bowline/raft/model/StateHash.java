@@ -6,8 +6,6 @@ package io.bowline.raft.model;
 /// @param version the version of the state's canonical form
 /// @param sha256 the SHA-256 of the canonical form, as 64 hexadecimal digits
 public record StateHash(int version, String sha256) {
-  // The CLI of preview 16 recognizes these two refusals by their texts.
-
   /// The refusal of a hash if the state machine is not a `ComparableState`.
   public static final Refusal NOT_COMPARABLE =
       new Refusal.Invalid("the state machine does not implement ComparableState");

@@ -56,14 +56,10 @@ public sealed interface ClientReply {
   /// The request may have been executed, or may still be executed later.
   ///
   /// @param isReplyLost whether the request was executed, but its reply is too large or cannot be
-  ///   encoded. The client then does not retry. The reason must start with one of the two prefixes,
-  ///   because preview 16 has no such flag
+  ///   encoded. The client then does not retry.
   record Unknown(long id, String reason, boolean isReplyLost) implements ClientReply {
     /// Starts the reason if the reply is too large for the client.
     public static final String OVERSIZED_REPLY_PREFIX = "completed at index ";
-
-    /// Like [#OVERSIZED_REPLY_PREFIX], for a reply that the node's codec cannot encode.
-    public static final String UNENCODABLE_REPLY_PREFIX = "the command was applied at index ";
 
     /// Creates a reply after which the client retries.
     public Unknown(long id, String reason) {

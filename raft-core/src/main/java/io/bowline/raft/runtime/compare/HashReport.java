@@ -19,8 +19,8 @@ public record HashReport(
     @Nullable State state,
     List<Window> windows,
     Standing standing) {
-  /// The windows that a replica keeps, which cover about 100 seconds. Preview 16 drops a report
-  /// with more, because it counts the standing as a window and accepts 48.
+  /// The windows that a replica keeps, which cover about 100 seconds. A receiver drops a report
+  /// with more, so the number is part of the wire protocol.
   public static final int MAX_WINDOWS = 47;
 
   /// A hash, and the position in the log at which it was taken.

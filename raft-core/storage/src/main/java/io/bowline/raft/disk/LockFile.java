@@ -25,10 +25,10 @@ import java.util.regex.Pattern;
 /// POSIX releases a process's lock when the process closes *any* descriptor of the file, as a
 /// backup job in the same JVM does. On Linux, the holder therefore takes an [OpenFileLock].
 ///
-/// Elsewhere, it writes an owner record into the file, and removes it on release, as preview 16
-/// does on Linux too. A process that obtains the system lock still backs off if the record names a
-/// running process. The record includes the start time of the process, so a reused PID does not
-/// block a restart, and the file's inode, so a copy of the file is not locked.
+/// Elsewhere, it writes an owner record into the file, and removes it on release. A process that
+/// obtains the system lock still backs off if the record names a running process. The record
+/// includes the start time of the process, so a reused PID does not block a restart, and the file's
+/// inode, so a copy of the file is not locked.
 ///
 /// Thread-safe.
 final class LockFile implements Closeable {

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 /// An exclusive *open file description lock* of Linux, for which the JDK has no API.
 ///
 /// Like `flock`, it belongs to one descriptor, so it survives when other code in the process closes
-/// the same file. Unlike `flock`, it conflicts with the POSIX locks that the offline tools and
-/// preview 16 take. See fcntl(2).
+/// the same file. Unlike `flock`, it conflicts with the POSIX locks that the offline tools take.
+/// See fcntl(2).
 ///
 /// Close it only once, because the descriptor's number is reused.
 final class OpenFileLock implements Closeable {

@@ -30,7 +30,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 class CommandsInScriptsTest {
   private static final String BUSY = "another snapshot is being written";
-  private static final String BUSY_BACKUP = "no snapshot could be taken (IN_PROGRESS): " + BUSY;
   private static final AdminReply FOLLOWER =
       AdminReply.newBuilder()
           .setStatus(
@@ -41,14 +40,14 @@ class CommandsInScriptsTest {
 
   @Test
   void backupWaitsForAnotherSnapshot() throws IOException {
-    try (ScriptedAdminNode node = refusingTwice(STATUS, "NO_SNAPSHOT", BUSY_BACKUP)) {
+    try (ScriptedAdminNode node = refusingTwice(STATUS, "IN_PROGRESS", BUSY)) {
       assertThat(CommandOutput.of(node.arguments(backup())).exit()).isZero();
     }
   }
 
   @Test
   void backupFailsWithoutALeader() throws IOException {
-    try (ScriptedAdminNode node = refusingTwice(FOLLOWER, "NO_SNAPSHOT", BUSY_BACKUP)) {
+    try (ScriptedAdminNode node = refusingTwice(FOLLOWER, "IN_PROGRESS", BUSY)) {
       CommandOutput output = CommandOutput.of(node.arguments(backup("--within", "2s")));
 
       assertThat(output.exit()).isEqualTo(1);
@@ -73,7 +72,7 @@ class CommandsInScriptsTest {
 
   @Test
   void backupOfAFollowerWaitsForAnotherSnapshotAndWarnsOnce() throws IOException {
-    try (ScriptedAdminNode node = refusingTwice(FOLLOWER, "NO_SNAPSHOT", BUSY_BACKUP)) {
+    try (ScriptedAdminNode node = refusingTwice(FOLLOWER, "IN_PROGRESS", BUSY)) {
       CommandOutput output = CommandOutput.of(node.arguments(backup("--only")));
 
       assertThat(output.exit()).isZero();

@@ -48,8 +48,7 @@ final class AlarmHost implements AutoCloseable {
   private static final RocksService SERVICE =
       RocksService.of(EVENTS)
           .command(NOTE, AlarmHost::append)
-          .scan(
-              LIST, (view, _) -> view.scan(EVENTS).map(row -> row.getValue()).toList().toString())
+          .scan(LIST, (view, _) -> view.scan(EVENTS).map(row -> row.getValue()).toList().toString())
           .command(
               SET,
               (instant, tx) -> {
@@ -106,11 +105,7 @@ final class AlarmHost implements AutoCloseable {
   public static void main(String[] args) throws Exception {
     try (var host =
         new AlarmHost(
-            Path.of(args[0]),
-            Layout.valueOf(args[1]),
-            args[2],
-            args[3],
-            Duration.parse(args[4]))) {
+            Path.of(args[0]), Layout.valueOf(args[1]), args[2], args[3], Duration.parse(args[4]))) {
       CounterProcess.serve(host::answer);
     }
   }

@@ -19,7 +19,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 @ParameterizedClass
 @ValueSource(
-    strings = {"bf041975", "8074054a", "848ca5ec", "4eb4bbc8", "712cc152", "e1caec45", "2b2b76ac", "6e9b7a4d"})
+    strings = {
+      "bf041975",
+      "8074054a",
+      "848ca5ec",
+      "4eb4bbc8",
+      "712cc152",
+      "e1caec45",
+      "2b2b76ac",
+      "6e9b7a4d"
+    })
 class GoldenArchiveTest {
   private final String release;
   @TempDir Path data;

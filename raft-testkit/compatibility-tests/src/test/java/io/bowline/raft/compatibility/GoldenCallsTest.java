@@ -18,8 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Opens the files that [GoldenServiceWriter] left with pending calls. As with [GoldenDatabaseTest],
-/// never regenerate the data.
+/// Opens the files that [GoldenServiceWriter] left with pending calls. As with
+/// [GoldenDatabaseTest], never regenerate the data.
 @Tag("slow")
 class GoldenCallsTest {
   @ParameterizedTest
@@ -31,7 +31,9 @@ class GoldenCallsTest {
     "6e9b7a4d-services, calls-host, HOST, false",
     "6e9b7a4d-services, calls-host, HOST, true"
   })
-  void eachPendingCallResumesInItsState(String archive, String folder, Layout layout, boolean replaysLog, @TempDir Path root) throws Exception {
+  void eachPendingCallResumesInItsState(
+      String archive, String folder, Layout layout, boolean replaysLog, @TempDir Path root)
+      throws Exception {
     ReleasedBuild.unzip(Path.of("src/test/resources/golden", archive + ".zip"), root);
     Path data = root.resolve(folder);
     if (replaysLog) {
@@ -46,7 +48,8 @@ class GoldenCallsTest {
         };
 
     String members = "n0=127.0.0.1:" + Ports.free(1).getFirst();
-    try (var host = new InvoiceHost(data, layout, members, "n0", on -> Charging.group(on, 2, gateway))) {
+    try (var host =
+        new InvoiceHost(data, layout, members, "n0", on -> Charging.group(on, 2, gateway))) {
       await().atMost(TIMEOUT).until(() -> host.answer("bill", "release").startsWith("Committed"));
       await()
           .atMost(TIMEOUT)

@@ -42,7 +42,8 @@ import org.rocksdb.RocksDB;
       "4eb4bbc8",
       "712cc152",
       "e1caec45",
-      "2b2b76ac", "6e9b7a4d"
+      "2b2b76ac",
+      "6e9b7a4d"
     })
 class GoldenDatabaseTest {
   /// A table file ends with a checksum type, 40 bytes, the format version and a magic number.

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/// Opens the files that [GoldenServiceWriter] left with pending timers for instants. As with [GoldenDatabaseTest],
-/// never regenerate the data.
+/// Opens the files that [GoldenServiceWriter] left with pending timers for instants. As with
+/// [GoldenDatabaseTest], never regenerate the data.
 @Tag("slow")
 class GoldenDatesTest {
   @ParameterizedTest
@@ -29,7 +29,8 @@ class GoldenDatesTest {
     "6e9b7a4d-services, dates-host, HOST, false",
     "6e9b7a4d-services, dates-host, HOST, true"
   })
-  void datesReadBackAndPendingTimerFiresOnce(String archive, String folder, Layout layout, boolean replaysLog, @TempDir Path root)
+  void datesReadBackAndPendingTimerFiresOnce(
+      String archive, String folder, Layout layout, boolean replaysLog, @TempDir Path root)
       throws Exception {
     ReleasedBuild.unzip(Path.of("src/test/resources/golden", archive + ".zip"), root);
     Path data = root.resolve(folder);

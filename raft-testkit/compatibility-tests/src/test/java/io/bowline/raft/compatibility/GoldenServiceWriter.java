@@ -14,9 +14,9 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
 import java.util.Queue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Callable;
 
 /// Writes the data for [GoldenCallsTest] and [GoldenDatesTest], in both layouts, at the highest
 /// feature level of the library on the class path. See `golden/releases/README.md` in the test

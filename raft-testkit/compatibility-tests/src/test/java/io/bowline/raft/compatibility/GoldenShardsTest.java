@@ -26,7 +26,8 @@ class GoldenShardsTest {
         "4eb4bbc8",
         "712cc152",
         "e1caec45",
-        "2b2b76ac", "6e9b7a4d"
+        "2b2b76ac",
+        "6e9b7a4d"
       })
   void placedGroupsContinueWithTheirTypedCommandsAndTimers(String release, @TempDir Path data)
       throws Exception {

@@ -33,7 +33,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /// A host of a service that charges invoices from its second version on. The third only marks each
-/// receipt, from application level 3. The same class file runs on the last release and on this build.
+/// receipt, from application level 3. The same class file runs on the last release and on this
+/// build.
 final class InvoiceHost implements AutoCloseable {
   /// Each invoice's receipts, which are empty until it is settled.
   private static final Table<String, String> RECEIPTS =
@@ -130,7 +131,8 @@ final class InvoiceHost implements AutoCloseable {
             version == 1
                 ? host.group(GroupId.of("main"), FIRST_VERSION)
                 : Charging.groupOverHttp(host, version, args[4]);
-    try (var host = new InvoiceHost(Path.of(args[0]), Layout.valueOf(args[5]), args[1], args[2], group)) {
+    try (var host =
+        new InvoiceHost(Path.of(args[0]), Layout.valueOf(args[5]), args[1], args[2], group)) {
       CounterProcess.serve(host::answer);
     }
   }

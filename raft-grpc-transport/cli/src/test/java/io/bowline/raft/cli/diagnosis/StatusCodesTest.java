@@ -31,16 +31,13 @@ class StatusCodesTest {
   }
 
   @Test
-  void refusalOfAHashIsKnownByItsCodeOrByTheTextOfPreview16() {
-    String busy = "Overloaded[what=state hashes in progress, used=1, limit=1]";
-    String plain = "the state machine does not implement ComparableState";
-
-    assertThat(List.of(refused("HASH_IN_PROGRESS", "reworded"), refused("NOT_HASHED", busy)))
-        .allMatch(StatusCodes::isBusyWithHash)
-        .noneMatch(StatusCodes::isNotComparable);
-    assertThat(List.of(refused("NOT_COMPARABLE", "reworded"), refused("NOT_HASHED", plain)))
-        .allMatch(StatusCodes::isNotComparable)
-        .noneMatch(StatusCodes::isBusyWithHash);
+  void refusalOfAHashIsKnownByItsCode() {
+    assertThat(refused("HASH_IN_PROGRESS", "reworded"))
+        .matches(StatusCodes::isBusyWithHash)
+        .doesNotMatch(StatusCodes::isNotComparable);
+    assertThat(refused("NOT_COMPARABLE", "reworded"))
+        .matches(StatusCodes::isNotComparable)
+        .doesNotMatch(StatusCodes::isBusyWithHash);
   }
 
   private static AdminOutcome refused(String reason, String message) {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// One item on a peer stream. A gRPC message carries a batch of packets.
 public sealed interface Packet {
   /// The first packet in each direction. `connection` is a [ConnectionKind] code, and `release` is
-  /// 0 for preview 16.
+  /// the number of the sender's preview.
   record NodeHello(int protocol, LocalNode node, int connection, int release) implements Packet {}
 
   /// A group handshake message. The sender's later packets identify the group by `number`.

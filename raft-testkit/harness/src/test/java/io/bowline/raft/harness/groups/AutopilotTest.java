@@ -4,14 +4,14 @@ import static io.bowline.raft.harness.groups.AutopilotCluster.listOf;
 import static io.bowline.raft.harness.groups.DamageCluster.GROUP;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.model.GroupId;
-import io.bowline.raft.GroupAdmin;
 import io.bowline.raft.AutopilotConfig;
+import io.bowline.raft.GroupAdmin;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.harness.groups.DamageCluster.Layout;
 import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Founding;
+import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.MembershipOutcome;
