@@ -53,7 +53,8 @@ public final class ReplicatedState {
     this.levels = context.levels();
     this.sessionCount = sessionCount;
     this.store = store;
-    this.stateHasher = new StateHasher(applier, environment, context.throttle(), store);
+    this.stateHasher =
+        new StateHasher(applier, environment, context.throttle(), context.progress(), store);
     this.sessions = store.initialSessions(initial.settings());
   }
 

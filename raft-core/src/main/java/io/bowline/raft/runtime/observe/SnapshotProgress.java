@@ -117,6 +117,7 @@ public final class SnapshotProgress {
   private final BiConsumer<RaftEvent.Kind, String> feed;
   private final CopyOnWriteArraySet<Operation> operations = new CopyOnWriteArraySet<>();
   private volatile @Nullable Newest newest;
+  private volatile long lastPauseNanos;
   private volatile OptionalLong databaseBytes = OptionalLong.empty();
   private Runnable cancel = () -> {};
   private boolean logScheduled;
@@ -209,6 +210,15 @@ public final class SnapshotProgress {
   /// The newest snapshot; null if there is none.
   public @Nullable Newest newest() {
     return newest;
+  }
+
+  /// Records how long the apply stage wrote the latest snapshot, or 0 for an isolated view.
+  public void setLastPauseNanos(long nanos) {
+    lastPauseNanos = nanos;
+  }
+
+  public long lastPauseNanos() {
+    return lastPauseNanos;
   }
 
   /// Records the estimated size of a full snapshot of a state machine that can sync.

@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.IntToLongFunction;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,6 +62,12 @@ class AutomaticComparisonTest {
   /// How long each scan in the background takes.
   private int scanSeconds;
 
+  /// How many writes of 100 ms each a live view makes before its content.
+  private int slowWrites;
+
+  /// The time that each host has spent on those writes. It is added to the clocks of all hosts.
+  private final long[] pausedMillis = new long[3];
+
   private IntToLongFunction replyError = _ -> 0;
 
   private final class Counter implements Replica<String, Long>, Snapshottable, ComparableState {
@@ -92,7 +99,13 @@ class AutomaticComparisonTest {
 
     @Override
     public StateSnapshot snapshot() {
-      return out -> write(out, count, row);
+      return out -> {
+        for (int i = 0; i < slowWrites; i++) {
+          pausedMillis[slot] += 100;
+          out.write(0);
+        }
+        write(out, count, row);
+      };
     }
 
     private static void write(OutputStream out, long count, long row) throws IOException {
@@ -163,12 +176,16 @@ class AutomaticComparisonTest {
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             new Class<?>[] {NodeEnvironment.class},
-            (_, method, arguments) ->
-                method.getReturnType() == Executor.class
-                        && arguments != null
-                        && arguments[0] == Stage.STATE
-                    ? slow
-                    : method.invoke(real, arguments));
+            (_, method, arguments) -> {
+              if (method.getName().equals("nanoTime")) {
+                return real.nanoTime() + LongStream.of(pausedMillis).sum() * 1_000_000;
+              }
+              return method.getReturnType() == Executor.class
+                      && arguments != null
+                      && arguments[0] == Stage.STATE
+                  ? slow
+                  : method.invoke(real, arguments);
+            });
   }
 
   private void run(int seconds) {
@@ -253,6 +270,61 @@ class AutomaticComparisonTest {
         .contains("comparison overdue", "last 7 daily comparisons", "--compare-state");
     run(DAY_SECONDS);
     assertThat(status(0, GROUP).failures()).isEmpty();
+  }
+
+  private void passADay() {
+    run(DAY_SECONDS);
+    cluster.write(GROUP, "add");
+    run(600);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"4, 400, false", "70, 600, true"})
+  void dailyHashOfALiveViewStopsAfterHalfASecond(int writes, long millis, boolean isOverdue) {
+    start(State.LIVE, 1, SLOW_TIMERS);
+    slowWrites = writes;
+
+    passADay();
+
+    assertThat(pausedMillis).containsOnly(millis);
+    String failures = status(0, GROUP).failures().toString();
+    if (isOverdue) {
+      assertThat(failures).contains("comparison overdue", "StateSnapshot.isolated");
+    } else {
+      assertThat(failures).isEqualTo("[]");
+    }
+    slowWrites = 0;
+    passADay();
+    assertThat(status(0, GROUP).failures()).isEmpty();
+  }
+
+  @Test
+  void dailyHashIsSkippedWhileTheLastSnapshotPausedForLong() {
+    start(State.LIVE, 1, SLOW_TIMERS);
+    RaftNode<String, Long> node = cluster.machines.getFirst().node(GROUP);
+    slowWrites = 6;
+    cluster.get(node::snapshot);
+    slowWrites = 0;
+    int before = captures[0];
+
+    passADay();
+
+    assertThat(captures[0]).isEqualTo(before);
+    assertThat(status(0, GROUP).failures().toString()).contains("comparison overdue");
+    cluster.get(node::snapshot);
+    passADay();
+    assertThat(status(0, GROUP).failures()).isEmpty();
+  }
+
+  @Test
+  void hashForADisputeRunsToTheEnd() {
+    start(State.LIVE, 1, RaftConfig.builder().electionTimeout(Duration.ofSeconds(10)).build());
+    slowWrites = 8;
+
+    giveOneWrongReply((cluster.leader(GROUP).slot + 1) % 3);
+    run(120);
+
+    assertThat(pausedMillis).containsOnly(800);
   }
 
   private void giveOneWrongReply(int odd) {
