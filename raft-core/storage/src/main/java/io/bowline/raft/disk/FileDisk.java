@@ -1,5 +1,7 @@
 package io.bowline.raft.disk;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -34,6 +36,7 @@ import java.util.stream.Stream;
 /// is interrupted during a call, so never interrupt a writing thread.
 public final class FileDisk implements Disk {
   private static final Set<String> COPY_ON_WRITE_TYPES = Set.of("btrfs", "zfs", "bcachefs", "apfs");
+  private static final Path MOUNTS = Path.of("/proc/self/mounts");
 
   private final boolean allowDirectIo;
   private final boolean opensForWriting;
@@ -236,13 +239,26 @@ public final class FileDisk implements Disk {
 
   @Override
   public boolean isSameMount(Path first, Path second) throws IOException {
-    return mountOf(first.toAbsolutePath()).equals(mountOf(second.toAbsolutePath()));
+    // The JDK finds a mount point only where the device changes, so it overlooks a bind mount
+    // from its parent's device, such as an `emptyDir` inside a local volume.
+    String mounts = Files.exists(MOUNTS) ? new String(Files.readAllBytes(MOUNTS), UTF_8) : "";
+    return isSameMount(first, second, mounts);
   }
 
-  /// Two stores are equal only if their mount points are, even on one device.
-  private static FileStore mountOf(Path path) throws IOException {
+  /// Takes the content of a mount table, in the format of fstab(5).
+  static boolean isSameMount(Path first, Path second, String mounts) throws IOException {
+    Path one = nearestRealPath(first.toAbsolutePath());
+    Path other = nearestRealPath(second.toAbsolutePath());
+    return Files.getFileStore(one).equals(Files.getFileStore(other))
+        && Stream.of(mounts.split("\n"))
+            .filter(line -> !line.isEmpty())
+            .map(line -> line.split(" ", -1)[1].translateEscapes() + "/")
+            .allMatch(point -> (one + "/").startsWith(point) == (other + "/").startsWith(point));
+  }
+
+  private static Path nearestRealPath(Path path) throws IOException {
     Path parent = path.getParent();
-    return parent != null && Files.notExists(path) ? mountOf(parent) : Files.getFileStore(path);
+    return parent != null && Files.notExists(path) ? nearestRealPath(parent) : path.toRealPath();
   }
 
   /// Returns whether this process holds the given lock file.

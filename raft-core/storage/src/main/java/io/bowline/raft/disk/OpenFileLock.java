@@ -32,6 +32,7 @@ final class OpenFileLock implements Closeable {
   private static final short F_WRLCK = 1;
   private static final short F_UNLCK = 2;
   private static final int EAGAIN = 11;
+  private static final int EINVAL = 22;
 
   /// The size of `struct flock`. Its first field is the type, and zeros mean all bytes.
   private static final int FLOCK_BYTES = 32;
@@ -61,8 +62,17 @@ final class OpenFileLock implements Closeable {
     if (result == -EAGAIN) {
       return null;
     }
-    throw new IOException(
-        "cannot lock " + file + " (errno " + -result + "): use a local file system");
+    throw describeFailure(file, -result);
+  }
+
+  /// The type tells callers that no other process holds the lock.
+  static FileSystemException describeFailure(Path file, int errno) {
+    String remedy =
+        errno == EINVAL
+            ? "the kernel has no open file description locks (F_OFD_SETLK). Use Linux 3.15 or"
+                + " later, or a sandbox that supports them"
+            : "use a local file system";
+    return new FileSystemException(file.toString(), null, "errno " + errno + ": " + remedy);
   }
 
   private static int open(Libc calls, Path file) throws IOException {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.storage.directory.StorageFixture;
+import io.bowline.raft.storage.group.GroupStorageProvider;
 import io.bowline.raft.storage.segmented.SegmentedStorage;
 import java.io.BufferedReader;
 import java.io.Closeable;
@@ -362,5 +363,50 @@ class FileDiskTest {
     assertThat(disk.isSameMount(directory, directory.resolve("not/there"))).isTrue();
     assertThat(disk.isSameMount(directory, link)).isFalse();
     assertThat(new ForwardingDisk(disk).isSameMount(link.resolve("none"), directory)).isFalse();
+  }
+
+  @Test
+  @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux")
+  void bindMountOnTheSameDeviceIsAnotherMount() throws IOException {
+    Path volume = directory.toRealPath();
+    Path database = Files.createDirectory(volume.resolve("my db"));
+    Path neighbour = Files.createDirectory(volume.resolve("my db2"));
+    Path link = Files.createSymbolicLink(volume.resolve("link"), database);
+    String mounts =
+        """
+        /dev/sda / ext4 rw 0 0
+        /dev/sda %1$s ext4 rw 0 0
+        /dev/sda %1$s/my\\040db ext4 rw 0 0
+        """
+            .formatted(volume);
+
+    assertThat(FileDisk.isSameMount(volume.resolve("log"), database, mounts)).isFalse();
+    assertThat(FileDisk.isSameMount(link.resolve("none"), volume, mounts)).isFalse();
+    assertThat(FileDisk.isSameMount(link.resolve("none"), database, mounts)).isTrue();
+    assertThat(FileDisk.isSameMount(volume, neighbour, mounts)).isTrue();
+    assertThat(FileDisk.isSameMount(volume, database, "")).isTrue();
+  }
+
+  @Test
+  void kernelWithoutOpenFileLocksIsNotMistakenForAHolder() {
+    int invalidArgument = 22;
+    Disk oldKernel =
+        new ForwardingDisk(disk) {
+          @Override
+          public Closeable lock(Path file, String holder) throws IOException {
+            throw OpenFileLock.describeFailure(file, invalidArgument);
+          }
+        };
+
+    assertThatThrownBy(() ->
+            new GroupStorageProvider(oldKernel, directory, StorageOptions.defaults(), Runnable::run)
+                .bootstrap(
+                    StorageFixture.CLUSTER,
+                    StorageFixture.GROUP,
+                    StorageFixture.NODE,
+                    StorageFixture.INITIAL,
+                    new SplittableRandom(1)))
+        .hasMessageContaining("the kernel has no open file description locks")
+        .hasMessageNotContaining("holder");
   }
 }

@@ -33,6 +33,7 @@ import io.bowline.raft.storage.log.SegmentedLog;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -174,7 +175,10 @@ public final class GroupStorageProvider implements StorageProvider {
       lock = DirectoryLock.acquire(disk, directory, holder);
     } catch (IOException e) {
       throw failed(
-          "cannot be locked. If it is in use: stop its holder, or choose another directory", e);
+          e instanceof FileSystemException
+              ? "cannot be locked"
+              : "cannot be locked. If it is in use: stop its holder, or choose another directory",
+          e);
     }
     boolean opened = false;
     try {

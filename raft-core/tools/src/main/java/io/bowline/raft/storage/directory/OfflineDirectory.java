@@ -24,6 +24,7 @@ import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -93,6 +94,8 @@ final class OfflineDirectory implements Closeable {
       return failure;
     } else if (StorageException.isForbidden(cause)) {
       return new StorageException(failure.getMessage() + ". " + ReadErrors.COPY_THE_DISK, cause);
+    } else if (cause instanceof FileSystemException) {
+      return failure;
     }
     // A disk reports a held lock and an I/O error with the same type.
     String message = path + " is in use (" + cause.getMessage() + "): stop its node first";
