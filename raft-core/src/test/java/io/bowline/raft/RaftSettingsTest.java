@@ -291,6 +291,30 @@ class RaftSettingsTest {
     assertThatThrownBy(() -> load(text, UTF_8)).hasMessageContaining("ends with a comma");
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "\\\n  # n1=a:1, \\\n  n2=b:1, n3=c:1, n4=d:1",
+        "\\\n#n1=a:1,\\\nn2=b:1,n3=c:1,n4=d:1",
+        "n1=a:1, n2=b:1, n3=c:1 # rack 3, \\\n  n4=d:1, \\\n  n5=e:1",
+        "n1=a:1, n2=b:1, n3=c:1 # rack 3, \\\r\n  n4 = [::1]:1"
+      })
+  void commentThatHidesLaterHostsIsRefused(String list) {
+    String text = "bowline.autopilot.hosts=" + list;
+
+    assertThatThrownBy(() -> parse(text)).hasMessageContaining("also hides the hosts after it");
+    assertThatThrownBy(() -> load(text, UTF_8))
+        .hasMessageContaining("also hides the hosts after it");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {" # rack 3, row 1", " # n4=d:1", "\\n# n4=d:1 zone=d\\nn5=e:1"})
+  void commentThatHidesNoOtherHostIsAccepted(String end) throws IOException {
+    String text = "bowline.autopilot.hosts=n1=a:1, n2=b:1, n3=c:1" + end;
+
+    assertThat(parse(text).config()).isEqualTo(load(text, UTF_8).config());
+  }
+
   @Test
   void unknownEnvironmentVariableIsOnlyLogged() throws IOException {
     try (LogCapture log = new LogCapture()) {

@@ -15,6 +15,7 @@ import java.util.Properties;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -37,7 +38,7 @@ public final class PropertyReader {
           "bowline.histories",
           "bowline.pictures");
 
-  private record Property(String key, String value) {}
+  private record Property(String key, String value, String rawValue) {}
 
   private final Map<String, Property> byNormalizedKey = new TreeMap<>();
   private final List<String> knownKeys = new ArrayList<>();
@@ -57,7 +58,7 @@ public final class PropertyReader {
       return;
     }
     String value = clean(rawValue);
-    Property other = byNormalizedKey.put(normalize(key), new Property(key, value));
+    Property other = byNormalizedKey.put(normalize(key), new Property(key, value, rawValue));
     if (other != null) {
       problems.unless(
           other.value().equals(value),
@@ -81,6 +82,16 @@ public final class PropertyReader {
         .replaceFirst("(^| )#.*", "")
         .strip()
         .replaceFirst("^([\"'])(.*)\\1$", "$2");
+  }
+
+  /// Reports a problem if the pattern occurs in the value of `bowline.NAME`, including its
+  /// comments.
+  public void refuse(String name, Pattern pattern, String problem) {
+    Property property = byNormalizedKey.get(normalize(PREFIX + name));
+    if (property != null) {
+      problems.unless(
+          !pattern.matcher(property.rawValue()).find(), "%s: %s", property.key(), problem);
+    }
   }
 
   /// Reads `bowline.NAME` with a parser that throws [IllegalArgumentException].
