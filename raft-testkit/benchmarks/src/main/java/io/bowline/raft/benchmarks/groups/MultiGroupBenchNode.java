@@ -1,7 +1,9 @@
 package io.bowline.raft.benchmarks.groups;
 
+import io.bowline.raft.GroupAdmin;
 import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.GroupFactory;
+import io.bowline.raft.GroupsOutcome;
 import io.bowline.raft.HostDirectory;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
@@ -13,6 +15,7 @@ import io.bowline.raft.benchmarks.cluster.CommandCounter;
 import io.bowline.raft.benchmarks.measure.CountingDisk;
 import io.bowline.raft.benchmarks.measure.MemoryStats;
 import io.bowline.raft.benchmarks.measure.ResourceCounts;
+import io.bowline.raft.benchmarks.measure.Sleeper;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.fixtures.NodeArguments;
 import io.bowline.raft.fixtures.ParentLink;
@@ -20,14 +23,18 @@ import io.bowline.raft.fixtures.Report;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
+import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.StorageOptions;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 
@@ -36,6 +43,7 @@ import java.util.stream.IntStream;
 /// (leaders are spread evenly over the hosts) and resume (do not bootstrap).
 final class MultiGroupBenchNode {
   private static final long SNAPSHOT_EVERY_BYTES = 16 << 20;
+  private static final int CONCURRENT_CREATIONS = 16;
 
   private final RaftHost host;
   private final SerialFsyncDisk disk;
@@ -83,18 +91,38 @@ final class MultiGroupBenchNode {
                   outcome -> System.err.println("groups opened; failures: " + outcome.problems()));
       return;
     }
-    HostDirectory shared = isShared ? host.directory(data, options, factory) : null;
-    for (Map.Entry<GroupId, Membership> group : groups.entrySet()) {
-      var builder = groupBuilder(group.getKey());
-      if (shared != null) {
-        builder.storage(shared.place(group.getKey()));
-      } else {
-        builder.directory(data.resolve(group.getKey().value()));
+    if (isShared) {
+      GroupId first = group(0);
+      Membership members = Objects.requireNonNull(groups.get(first));
+      HostDirectory shared = host.directory(data, options, factory);
+      var node = groupBuilder(first).storage(shared.place(first)).bootstrap(members);
+      if (members.members().getFirst().id().equals(host.node())) {
+        Queue<GroupId> others = new ConcurrentLinkedQueue<>(groups.keySet());
+        others.remove(first);
+        for (int i = 0; i < CONCURRENT_CREATIONS; i++) {
+          Thread.startVirtualThread(() -> createAll(node.admin().groups(), others, members));
+        }
       }
+      return;
+    }
+    for (Map.Entry<GroupId, Membership> group : groups.entrySet()) {
+      var builder = groupBuilder(group.getKey()).directory(data.resolve(group.getKey().value()));
       if (resume) {
         builder.resume();
       } else {
         builder.bootstrap(group.getValue());
+      }
+    }
+  }
+
+  /// Repeats a call that fails, because the other hosts may not run yet.
+  private static void createAll(GroupAdmin admin, Queue<GroupId> groups, Membership members) {
+    for (GroupId group = groups.poll(); group != null; group = groups.poll()) {
+      GroupsOutcome<NodeId> outcome = admin.create(group, members).join();
+      if (!outcome.isDone() && outcome.existing() == null) {
+        System.err.println("cannot create " + group + " yet: " + outcome.problems());
+        groups.add(group);
+        Sleeper.seconds(0.1);
       }
     }
   }
