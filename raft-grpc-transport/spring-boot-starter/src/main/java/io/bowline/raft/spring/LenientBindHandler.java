@@ -12,8 +12,9 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.core.convert.ConversionFailedException;
 import org.springframework.core.convert.ConverterNotFoundException;
 
-/// Accepts two inputs that Spring cannot bind to [BowlineProperties]: a duration in a format of the
-/// other Bowline settings, such as `1.5s`, and the CLI's variable `BOWLINE_TLS`.
+/// Accepts three inputs that Spring cannot bind to [BowlineProperties]: a duration in a format of
+/// the other Bowline settings, such as `1.5s`, an empty section of YAML, and the CLI's variable
+/// `BOWLINE_TLS`.
 final class LenientBindHandler extends AbstractBindHandler {
   LenientBindHandler(BindHandler parent) {
     super(parent);
@@ -32,6 +33,11 @@ final class LenientBindHandler extends AbstractBindHandler {
     if (target.getType().resolve() == BowlineProperties.TlsFiles.class
         && error instanceof ConverterNotFoundException) {
       return null; // SettingsBinder reports it as an unknown key
+    }
+    if (error instanceof ConverterNotFoundException
+        && ConfigurationPropertyName.of("bowline").isAncestorOf(name)
+        && SettingsBinder.isEmpty(context.getConfigurationProperty())) {
+      return null;
     }
     return super.onFailure(name, target, context, error);
   }

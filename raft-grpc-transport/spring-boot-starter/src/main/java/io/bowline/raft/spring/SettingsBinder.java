@@ -6,10 +6,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Properties;
+import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
@@ -28,6 +31,12 @@ final class SettingsBinder {
   private static final ConfigurationPropertyName ROOT = ConfigurationPropertyName.of("bowline");
   private static final ConfigurationPropertyName MEMBERS = ROOT.append("members");
 
+  private static final String HOSTS = "bowline.autopilot.hosts";
+
+  /// Spring would ignore a list for any other key.
+  private static final Set<String> LIST_KEYS =
+      Set.of(HOSTS, "bowline.tls.map-names", "bowline.client.addresses");
+
   private SettingsBinder() {}
 
   static RaftSettings bind(Environment environment, BowlineProperties bound) {
@@ -40,7 +49,7 @@ final class SettingsBinder {
         && !values.containsKey("bowline.autopilot.hosts-file")) {
       // With one host on each line, a comment after an address hides no other host.
       values.putIfAbsent(
-          "bowline.autopilot.hosts",
+          HOSTS,
           bound.members().entrySet().stream()
               .map(Object::toString)
               .collect(Collectors.joining("\n")));
@@ -68,7 +77,26 @@ final class SettingsBinder {
     for (String key : RaftSettings.keys()) {
       binder.bind(key, String.class).ifBound(value -> values.setProperty(key, value));
     }
+    if (hasListOfHosts(environment)) {
+      values.setProperty(HOSTS, String.join("\n", binder.bind(HOSTS, String[].class).get()));
+    }
     return values;
+  }
+
+  /// Returns whether the first source that has hosts gives a list, and not one text.
+  private static boolean hasListOfHosts(Environment environment) {
+    ConfigurationPropertyName hosts = ConfigurationPropertyName.of(HOSTS);
+    for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
+      if (source.getConfigurationProperty(hosts) != null) {
+        return false;
+      } else if (source instanceof IterableConfigurationPropertySource names
+          && names.stream()
+              .anyMatch(name ->
+                  hosts.isParentOf(name) && name.isNumericIndex(hosts.getNumberOfElements()))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /// Lists the keys that the starter reads itself.
@@ -101,10 +129,22 @@ final class SettingsBinder {
         names.stream()
             .filter(name -> ROOT.isAncestorOf(name) && !MEMBERS.isAncestorOf(name))
             .filter(name -> known.stream().noneMatch(key -> bindsTo(name, key, source)))
+            .filter(name -> !isEmptySection(name, known, source))
             .forEach(name -> unknown.add(spellingIn(source, name)));
       }
     }
     return unknown;
+  }
+
+  /// YAML lists a section whose entries are all commented out as a key with an empty value.
+  private static boolean isEmptySection(
+      ConfigurationPropertyName name, List<String> known, ConfigurationPropertySource source) {
+    return isEmpty(source.getConfigurationProperty(name))
+        && known.stream().map(ConfigurationPropertyName::of).anyMatch(name::isAncestorOf);
+  }
+
+  static boolean isEmpty(@Nullable ConfigurationProperty property) {
+    return property == null || property.getValue().toString().isEmpty();
   }
 
   /// Returns whether a listed name supplies the key. Spring lists the variable BOWLINE_PRE_VOTE as
@@ -112,7 +152,8 @@ final class SettingsBinder {
   private static boolean bindsTo(
       ConfigurationPropertyName name, String key, ConfigurationPropertySource source) {
     int last = name.getNumberOfElements() - 1;
-    String listIndex = name.isNumericIndex(last) ? name.subName(last).toString() : "";
+    String listIndex =
+        LIST_KEYS.contains(key) && name.isNumericIndex(last) ? name.subName(last).toString() : "";
     ConfigurationPropertyName canonical = ConfigurationPropertyName.of(key + listIndex);
     return name.equals(canonical)
         || (name.toString().equals(key.replace('-', '.') + listIndex)

@@ -36,8 +36,8 @@ class StartupFailureTest {
   }
 
   /// Returns the first analysis of the registered analyzers, as Spring does, or an empty string.
-  static String analysisOf(SpringApplicationBuilder application) {
-    Throwable failure = catchThrowable(() -> application.run().close());
+  static String analysisOf(SpringApplicationBuilder application, String... arguments) {
+    Throwable failure = catchThrowable(() -> application.run(arguments).close());
     assertThat(failure).isNotNull();
     // Skip Spring's analyzers that need a bean factory.
     return SpringFactoriesLoader.forDefaultResourceLocation()
