@@ -94,6 +94,19 @@ public final class BowlineAutoConfiguration {
     return new BeanPostProcessor() {};
   }
 
+  /// Runs before the application's own host can open. This method must precede [#raftHost], so that
+  /// its condition does not see that bean.
+  @Bean
+  @ConditionalOnBean(RaftHost.class)
+  static BeanPostProcessor bowlineOwnHostCheck(Environment environment) {
+    if (DevelopmentMode.isSelected(environment)) {
+      throw new IllegalStateException(
+          "bowline.start=dev cannot redirect the application's own RaftHost bean, which may reach"
+              + " the real cluster: leave that bean out in this mode, for example with @Profile");
+    }
+    return new BeanPostProcessor() {};
+  }
+
   @Bean
   static ConfigurationPropertiesBindHandlerAdvisor bowlineLenientBinding() {
     return LenientBindHandler::new;
@@ -106,8 +119,8 @@ public final class BowlineAutoConfiguration {
   }
 
   @Bean
-  DevelopmentMode bowlineDevelopmentMode(BowlineProperties properties) {
-    return new DevelopmentMode(properties);
+  DevelopmentMode bowlineDevelopmentMode(BowlineProperties properties, Environment environment) {
+    return new DevelopmentMode(properties, environment);
   }
 
   @Bean

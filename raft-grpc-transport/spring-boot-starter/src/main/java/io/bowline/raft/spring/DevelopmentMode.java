@@ -9,12 +9,16 @@ import io.bowline.raft.model.Membership;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.context.annotation.Bean;
 import org.springframework.core.env.Environment;
 import org.springframework.util.FileSystemUtils;
@@ -22,8 +26,12 @@ import org.springframework.util.FileSystemUtils;
 /// Opens the temporary group of `bowline.start=dev`, and deletes its files afterwards. Spring
 /// closes this bean after the node, which depends on it.
 ///
-/// The mode is refused where it suggests a mistake: beside a real replica, whose data it would
-/// hide, and in an application without a service, whose client would still call the real group.
+/// The mode is refused where it suggests a mistake:
+///
+/// - in a deployment that names its node, and has only inherited the mode
+/// - beside a real replica, whose data it would hide
+/// - beside the application's own host, which would still use the real addresses
+/// - in an application without a service, whose client would still call the real group
 final class DevelopmentMode implements AutoCloseable {
   private @Nullable Path directory;
 
@@ -33,7 +41,7 @@ final class DevelopmentMode implements AutoCloseable {
     /// A post-processor precedes all other beans, one of which might call the group.
     @Bean
     static BeanPostProcessor bowlineServiceCheck(Environment environment) {
-      if (environment.getProperty("bowline.start", "").strip().equalsIgnoreCase("dev")) {
+      if (isSelected(environment)) {
         throw new IllegalStateException(
             "bowline.start=dev needs a service in this application: declare a RocksService or a"
                 + " Replicated bean, or remove the property to call a real group");
@@ -42,14 +50,40 @@ final class DevelopmentMode implements AutoCloseable {
     }
   }
 
-  DevelopmentMode(BowlineProperties properties) {
-    if (properties.start() == BowlineProperties.Start.DEV
-        && !properties.directory().isBlank()
-        && holdsReplica(properties.path())) {
+  DevelopmentMode(BowlineProperties properties, Environment environment) {
+    if (properties.start() != BowlineProperties.Start.DEV) {
+      return;
+    }
+    requireChosenAfterIdentity(environment);
+    if (!properties.directory().isBlank() && holdsReplica(properties.path())) {
       throw new IllegalStateException(
           "bowline.start=dev keeps no data, but "
               + properties.path()
               + " holds a replica: choose another mode to serve it, or leave bowline.directory empty");
+    }
+  }
+
+  static boolean isSelected(Environment environment) {
+    return environment.getProperty("bowline.start", "").strip().equalsIgnoreCase("dev");
+  }
+
+  /// Accepts the mode only if its source overrides every source that names the cluster or the node,
+  /// as a test's property overrides the file of production.
+  private static void requireChosenAfterIdentity(Environment environment) {
+    for (ConfigurationPropertySource source : ConfigurationPropertySources.get(environment)) {
+      for (String key : List.of("bowline.cluster", "bowline.node")) {
+        var property = source.getConfigurationProperty(ConfigurationPropertyName.of(key));
+        if (property != null && !property.getValue().toString().isBlank()) {
+          throw new IllegalStateException(
+              ("bowline.start=dev keeps no data, but %s is set with the same or a higher precedence"
+                      + " (%s). In a deployment, choose another mode. For development, give dev as"
+                      + " an argument, in a test or in a profile that names no cluster or node")
+                  .formatted(key, property.getOrigin()));
+        }
+      }
+      if (source.getConfigurationProperty(ConfigurationPropertyName.of("bowline.start")) != null) {
+        return;
+      }
     }
   }
 

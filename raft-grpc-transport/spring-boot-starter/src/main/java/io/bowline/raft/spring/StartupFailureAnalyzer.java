@@ -28,6 +28,7 @@ final class StartupFailureAnalyzer extends AbstractFailureAnalyzer<Throwable> {
       Map.of(
           "bowlineVolumeCheck", "bowline.directory",
           "bowlineServiceCheck", "bowline.start",
+          "bowlineOwnHostCheck", "bowline.start",
           "bowlineDevelopmentMode", "bowline.start",
           "bowlineTrust", "bowline.tls",
           "raftClientTransport", "bowline.tls",

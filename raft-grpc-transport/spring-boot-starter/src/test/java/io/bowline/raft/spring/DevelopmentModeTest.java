@@ -24,6 +24,8 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.support.GenericApplicationContext;
 
 class DevelopmentModeTest {
+  private static final String DEV = "--bowline.start=dev";
+
   /// Stands in for the real group. It answers nothing, and no node can listen on its port.
   @AutoClose
   private final ServerSocket realGroup =
@@ -65,8 +67,10 @@ class DevelopmentModeTest {
       "bowline.tls.bundle=missing",
       "bowline.directory=" + directory + "/missing/${bowline.node}"
     };
-    try (var first = application(IdleTypedService.class, production).sources(Caller.class).run();
-        var second = application(IdleTypedService.class, production).sources(Caller.class).run()) {
+    try (var first =
+            application(IdleTypedService.class, production).sources(Caller.class).run(DEV);
+        var second =
+            application(IdleTypedService.class, production).sources(Caller.class).run(DEV)) {
       var one = first.getBean(Caller.class).client().submitAndWait(Lengths.LENGTH, "abc");
       var other = second.getBean(Caller.class).client().submitAndWait(Lengths.LENGTH, "ab");
 
@@ -109,8 +113,32 @@ class DevelopmentModeTest {
     };
     application(service, member).run("--bowline.start=join").close();
 
-    assertThat(StartupFailureTest.analysisOf(application(service, member)))
+    assertThat(StartupFailureTest.analysisOf(application(service, member), DEV))
         .contains("bowline.start=dev", directory + " holds a replica");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"bowline.cluster", "bowline.node"})
+  void refusesADeploymentThatOnlyInheritsTheMode(String key) {
+    assertThat(StartupFailureTest.analysisOf(application(Service.class), "--" + key + "=real"))
+        .contains("bowline.start=dev keeps no data", key + " is set", "commandLineArgs");
+    assertThat(StartupFailureTest.analysisOf(application(Service.class, key + "=real")))
+        .contains("bowline.start=dev keeps no data", key + " is set");
+  }
+
+  @Test
+  void refusesTheApplicationsOwnHostBeforeItOpens() {
+    var withOwnHost =
+        application(Service.class)
+            .initializers((GenericApplicationContext beans) ->
+                beans.registerBean(
+                    "ownHost",
+                    RaftHost.class,
+                    () -> {
+                      throw new AssertionError("the host was opened");
+                    }));
+
+    assertThat(StartupFailureTest.analysisOf(withOwnHost)).contains("own RaftHost bean");
   }
 
   @Test
