@@ -11,6 +11,7 @@ module io.bowline.raft.support {
       io.bowline.raft.codecs,
       io.bowline.raft.grpc,
       io.bowline.raft.rocksdb,
+      io.bowline.raft.spring,
       io.bowline.raft.storage,
       io.bowline.raft.testkit,
       io.bowline.raft.tools;

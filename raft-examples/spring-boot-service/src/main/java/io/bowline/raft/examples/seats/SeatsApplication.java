@@ -2,21 +2,16 @@ package io.bowline.raft.examples.seats;
 
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.model.Command;
-import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
-import io.bowline.raft.model.Refusal;
-import io.bowline.raft.model.Refusal.Invalid.Kind;
 import io.bowline.raft.model.Reply;
 import io.bowline.raft.rocksdb.RocksService;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.annotation.Bean;
-import org.springframework.http.MediaType;
 import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.DeleteMapping;
 import org.springframework.web.bind.annotation.GetMapping;
@@ -41,47 +36,28 @@ class SeatsApplication {
     return Seats.SERVICE;
   }
 
+  // The starter answers an exception of orElseThrow() with 409, 500, 503 or 504.
   @PostMapping(path = "/seats/{seat}", headers = "!Origin") // Web pages must not write.
-  CompletableFuture<ResponseEntity<?>> hold(
-      @PathVariable String seat, @RequestParam Optional<UUID> id) {
-    return submit(SeatsApi.HOLD, new SeatsApi.Hold(id.orElseGet(UUID::randomUUID), seat));
+  CompletableFuture<?> hold(@PathVariable String seat, @RequestParam Optional<UUID> id) {
+    var hold = new SeatsApi.Hold(id.orElseGet(UUID::randomUUID), seat);
+    return client.submit(SeatsApi.HOLD, hold).thenApply(Outcome::orElseThrow);
   }
 
   @PutMapping("/reservations/{id}")
-  CompletableFuture<ResponseEntity<?>> confirm(@PathVariable UUID id) {
-    return submit(SeatsApi.CONFIRM, id);
+  CompletableFuture<?> confirm(@PathVariable UUID id) {
+    return client.submit(SeatsApi.CONFIRM, id).thenApply(Outcome::orElseThrow);
   }
 
   @DeleteMapping("/reservations/{id}")
-  CompletableFuture<ResponseEntity<?>> cancel(@PathVariable UUID id) {
-    return submit(SeatsApi.CANCEL, id);
+  CompletableFuture<?> cancel(@PathVariable UUID id) {
+    return client.submit(SeatsApi.CANCEL, id).thenApply(Outcome::orElseThrow);
   }
 
   @GetMapping("/seats/{seat}")
   CompletableFuture<ResponseEntity<?>> find(@PathVariable String seat) {
     return client
         .read(SeatsApi.FIND, seat, ReadMode.anyMember())
-        .thenApply(outcome -> respond(outcome, ResponseEntity::of));
-  }
-
-  private <Q, A> CompletableFuture<ResponseEntity<?>> submit(CommandType<Q, A> type, Q request) {
-    return client.submit(type, request).thenApply(outcome -> respond(outcome, ResponseEntity::ok));
-  }
-
-  /// After 503, the request had no effect and can be retried. After 504, it may have had one.
-  private static <A> ResponseEntity<?> respond(
-      Outcome<A> outcome, Function<A, ResponseEntity<?>> answer) {
-    return outcome.fold(
-        answer,
-        refusal ->
-            refusal instanceof Refusal.Invalid invalid
-                ? error(invalid.kind() == Kind.REJECTED ? 409 : 500, invalid.detail())
-                : error(503, refusal),
-        unknown -> error(504, unknown));
-  }
-
-  private static ResponseEntity<?> error(int status, Object reason) {
-    return ResponseEntity.status(status).contentType(MediaType.TEXT_PLAIN).body(reason + "\n");
+        .thenApply(outcome -> ResponseEntity.of(outcome.orElseThrow()));
   }
 
   /// Reads seats.properties, because application.properties belongs to the other example.

@@ -2,14 +2,12 @@ package io.bowline.raft.examples.visits;
 
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.model.Codec;
-import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.ReadMode;
 import io.bowline.raft.spring.Replicated;
 import java.util.concurrent.CompletableFuture;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.SpringBootApplication;
 import org.springframework.context.annotation.Bean;
-import org.springframework.http.ResponseEntity;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PathVariable;
 import org.springframework.web.bind.annotation.PostMapping;
@@ -31,21 +29,13 @@ class BootService {
   }
 
   @PostMapping(path = "/visits/{guest}", headers = "!Origin") // Web pages must not write.
-  CompletableFuture<ResponseEntity<String>> visit(@PathVariable String guest) {
-    return group.submit(guest).thenApply(BootService::response);
+  CompletableFuture<String> visit(@PathVariable String guest) {
+    return group.submit(guest).thenApply(count -> count.orElseThrow() + "\n");
   }
 
   @GetMapping("/visits/{guest}")
-  CompletableFuture<ResponseEntity<String>> count(@PathVariable String guest) {
-    return group.query(guest, ReadMode.anyMember()).thenApply(BootService::response);
-  }
-
-  /// 503 means that the request had no effect and can be retried; 504, that it may have one.
-  private static ResponseEntity<String> response(Outcome<Long> outcome) {
-    return outcome.fold(
-        count -> ResponseEntity.ok(count + "\n"),
-        _ -> ResponseEntity.status(503).body(outcome + "\n"),
-        _ -> ResponseEntity.status(504).body(outcome + "\n"));
+  CompletableFuture<String> count(@PathVariable String guest) {
+    return group.query(guest, ReadMode.anyMember()).thenApply(count -> count.orElseThrow() + "\n");
   }
 
   public static void main(String[] args) {

@@ -83,7 +83,9 @@ class SeatsTest {
       awaitResponse("/actuator/health", "200 ");
 
       assertThat(send("POST", "/seats/7a?id=" + ID)).startsWith("200");
-      assertThat(send("POST", "/seats/7a")).isEqualTo("409 the seat or the ID is taken\n");
+      assertThat(send("POST", "/seats/7a"))
+          .startsWith("409 ")
+          .contains("\"detail\":\"the seat or the ID is taken\"");
       awaitCount("rejected", 1);
       assertThat(send("PUT", "/reservations/" + ID)).contains("\"confirmed\":true");
       assertThat(send("POST", "/seats/7a?id=" + ID)).isEqualTo(send("GET", "/seats/7a"));
