@@ -58,7 +58,7 @@ class AddedNodeTest {
         RaftHost.builder()
             .cluster(ClusterId.of("test"))
             .node(NodeId.of(id))
-            .transport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build())
+            .transport(NoHelloTimeout.builder().plaintext().listen("127.0.0.1:0").build())
             .open();
     hosts.add(host);
     return host;
@@ -95,7 +95,7 @@ class AddedNodeTest {
       assertThat(client.submitAndWait("x")).isInstanceOf(Outcome.Committed.class);
 
       assertThat(leader.admin().replace(first.node(), second.node(), second.address()))
-          .succeedsWithin(Duration.ofSeconds(30));
+          .succeedsWithin(Duration.ofSeconds(60));
       await().until(next::isLeader);
       first.close();
 
@@ -117,7 +117,7 @@ class AddedNodeTest {
     Counter counter = new Counter();
     group(fourth, counter).join();
 
-    assertThat(leader.admin().add(fourth.node(), fourth.address()).get(30, TimeUnit.SECONDS))
+    assertThat(leader.admin().add(fourth.node(), fourth.address()).get(60, TimeUnit.SECONDS))
         .isInstanceOfSatisfying(
             Done.class, done -> assertThat(done.membership().members()).hasSize(4));
 

@@ -57,7 +57,7 @@ class BackupTest {
   }
 
   private RaftHost host(String id, String address) throws RaftException {
-    return host(id, GrpcTransport.builder().plaintext().listen(address).build());
+    return host(id, NoHelloTimeout.builder().plaintext().listen(address).build());
   }
 
   private RaftHost host(String id, GrpcTransport transport) throws RaftException {
@@ -182,7 +182,7 @@ class BackupTest {
 
   @Test
   void confirmedBackupNeedsAReadIndex() throws Exception {
-    GrpcTransport transport = GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build();
+    GrpcTransport transport = NoHelloTimeout.builder().plaintext().listen("127.0.0.1:0").build();
     RaftHost host = host("n1", transport);
     transport.serveAdmin(host);
     RaftNode<String, Long> node = bootstrapNode(host);

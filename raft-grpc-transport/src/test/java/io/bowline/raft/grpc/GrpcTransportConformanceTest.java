@@ -17,7 +17,7 @@ class GrpcTransportConformanceTest extends TransportConformance {
 
   @Override
   protected Transport create(@Nullable String address) {
-    return GrpcTransport.builder()
+    return NoHelloTimeout.builder()
         .plaintext()
         .listen(address == null ? "127.0.0.1:0" : address)
         .build();

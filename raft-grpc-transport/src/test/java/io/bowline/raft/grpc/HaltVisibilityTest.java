@@ -74,7 +74,7 @@ class HaltVisibilityTest {
             .cluster(ClusterId.of("test"))
             .node(NodeId.of("n1"))
             .metrics(new MicrometerMetrics(registry))
-            .transport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build())
+            .transport(NoHelloTimeout.builder().plaintext().listen("127.0.0.1:0").build())
             .open();
   }
 

@@ -55,7 +55,7 @@ class HostHealthTest {
   @Test
   void reportsServingFromStartupUntilShutdownBegins(@TempDir Path directory) throws Exception {
     BlockingStateMachine stuck = new BlockingStateMachine();
-    GrpcTransport transport = GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build();
+    GrpcTransport transport = NoHelloTimeout.builder().plaintext().listen("127.0.0.1:0").build();
     RaftHost host =
         RaftHost.builder()
             .cluster(ClusterId.of("test"))

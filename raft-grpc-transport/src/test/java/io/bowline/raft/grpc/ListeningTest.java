@@ -35,7 +35,7 @@ class ListeningTest {
   @Test
   void transportReportsTheConfiguredAdvertisedAddress() throws IOException {
     GrpcTransport.Builder builder =
-        GrpcTransport.builder().plaintext().listen("0.0.0.0:0").advertise("node-1.example:0");
+        NoHelloTimeout.builder().plaintext().listen("0.0.0.0:0").advertise("node-1.example:0");
     try (TestHost host = TestHost.start(builder, NODE)) {
       assertThat(host.transport.address()).matches("node-1\\.example:[1-9]\\d+");
     }
@@ -44,7 +44,7 @@ class ListeningTest {
   @Test
   void wildcardIsAdvertisedAsHostName() throws IOException {
     try (TestHost host =
-        TestHost.start(GrpcTransport.builder().plaintext().listen("0.0.0.0:0"), NODE)) {
+        TestHost.start(NoHelloTimeout.builder().plaintext().listen("0.0.0.0:0"), NODE)) {
       assertThat(host.transport.address()).doesNotContain("0.0.0.0");
     }
   }
@@ -83,7 +83,7 @@ class ListeningTest {
   @Test
   void rejectsMalformedListenAddress() {
     for (String text : new String[] {"", "localhost", ":4000", "a:b", "a:70000", "a:-1"}) {
-      GrpcTransport.Builder builder = GrpcTransport.builder().plaintext().listen(text);
+      GrpcTransport.Builder builder = NoHelloTimeout.builder().plaintext().listen(text);
 
       assertThatThrownBy(builder::build)
           .isInstanceOf(ConfigException.class)
@@ -94,7 +94,7 @@ class ListeningTest {
   @Test
   void builderReportsAllProblems() {
     GrpcTransport.Builder builder =
-        GrpcTransport.builder().plaintext().advertise("x").peerQueueBytes(0, -1);
+        NoHelloTimeout.builder().plaintext().advertise("x").peerQueueBytes(0, -1);
 
     assertThatThrownBy(builder::build)
         .isInstanceOfSatisfying(
@@ -145,7 +145,7 @@ class ListeningTest {
   @Test
   void rejectsUseBeforeStartAndSecondStart() throws IOException {
     try (GrpcTransport transport =
-        GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build()) {
+        NoHelloTimeout.builder().plaintext().listen("127.0.0.1:0").build()) {
       assertThatThrownBy(transport::address).hasMessageContaining("started first");
       assertThatThrownBy(() -> transport.openGroup(TestHost.GROUP))
           .hasMessageContaining("started first");

@@ -46,7 +46,7 @@ class RaftOverGrpcTest {
 
     for (String id : List.of("n1", "n2", "n3")) {
       TimedTransport transport =
-          new TimedTransport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build());
+          new TimedTransport(NoHelloTimeout.builder().plaintext().listen("127.0.0.1:0").build());
       RaftHost host =
           RaftHost.builder()
               .cluster(ClusterId.of("test"))

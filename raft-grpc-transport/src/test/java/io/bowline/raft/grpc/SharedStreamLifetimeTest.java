@@ -88,7 +88,7 @@ class SharedStreamLifetimeTest {
     // The stopped clock keeps a closed stream from being reopened.
     NoDialTimeout timer = new NoDialTimeout(new ManualScheduler());
     GrpcTransport.Builder builder =
-        GrpcTransport.builder().plaintext().listen("127.0.0.1:0").scheduler(timer);
+        NoHelloTimeout.builder().plaintext().listen("127.0.0.1:0").scheduler(timer);
     LocalNode local =
         new LocalNode(TestHost.CLUSTER, NodeId.of("n2"), 1, TestHost.MAX_MESSAGE_BYTES);
     try (TestHost n2 = TestHost.start(builder, local).serve().setPeers(node)) {

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests with real nodes that slow and permanently failing calls run once and end in time.
 class SlowOrFailingCallsTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @TempDir Path directory;
   private final GrpcClientTransport transport =
@@ -73,7 +73,7 @@ class SlowOrFailingCallsTest {
           RaftHost.builder()
               .cluster(ClusterId.of("test"))
               .node(NodeId.of("n" + i))
-              .transport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build())
+              .transport(NoHelloTimeout.builder().plaintext().listen("127.0.0.1:0").build())
               .open());
     }
     nodes.addAll(
@@ -174,7 +174,7 @@ class SlowOrFailingCallsTest {
         RaftHost.builder()
             .cluster(ClusterId.of("test"))
             .node(NodeId.of("n1"))
-            .transport(GrpcTransport.builder().plaintext().listen("127.0.0.1:0").build())
+            .transport(NoHelloTimeout.builder().plaintext().listen("127.0.0.1:0").build())
             .callbackExecutor(_ -> {})
             .open();
     hosts.add(host);

@@ -72,7 +72,7 @@ public final class TestHost implements TransportHandler, AutoCloseable {
 
   public static TestHost start(String id, Scheduler scheduler) throws IOException {
     return start(
-        GrpcTransport.builder()
+        NoHelloTimeout.builder()
             .plaintext()
             .listen("127.0.0.1:0")
             .scheduler(new NoDialTimeout(scheduler)),
@@ -82,7 +82,7 @@ public final class TestHost implements TransportHandler, AutoCloseable {
   public static TestHost start(String id, String listen, ClusterId cluster, int maxMessageBytes)
       throws IOException {
     return start(
-        GrpcTransport.builder()
+        NoHelloTimeout.builder()
             .plaintext()
             .listen(listen)
             .scheduler(new NoDialTimeout(new SystemScheduler("bowline-grpc-timer"))),

@@ -62,7 +62,7 @@ final class ThreeNodeCluster implements AutoCloseable {
       throws RaftException {
     for (String id : List.of("n1", "n2", "n3")) {
       GrpcTransport transport =
-          configureTransport.apply(id, GrpcTransport.builder().listen("127.0.0.1:0")).build();
+          configureTransport.apply(id, NoHelloTimeout.builder().listen("127.0.0.1:0")).build();
       transports.add(transport);
       hosts.add(
           configureHost

@@ -30,7 +30,7 @@ class TlsHandshakeQueueTest {
     try (CapturedWarnings warnings = new CapturedWarnings();
         TestHost node =
             TestHost.start(
-                    GrpcTransport.builder().listen("127.0.0.1:0").tls(nodeTls),
+                    NoHelloTimeout.builder().listen("127.0.0.1:0").tls(nodeTls),
                     new LocalNode(TestHost.CLUSTER, NodeId.of("n1"), 1, 1 << 20))
                 .serve();
         var clients = NoDialTimeout.clients(GrpcClientTransport.builder().tls(clientTls))) {

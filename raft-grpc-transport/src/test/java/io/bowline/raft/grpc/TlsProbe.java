@@ -13,7 +13,7 @@ final class TlsProbe {
 
   static TestHost startNode(Tls tls) throws IOException {
     return TestHost.start(
-            GrpcTransport.builder().listen("127.0.0.1:0").tls(tls),
+            NoHelloTimeout.builder().listen("127.0.0.1:0").tls(tls),
             new LocalNode(TestHost.CLUSTER, NodeId.of("n1"), 1, 1 << 20))
         .serve();
   }
@@ -26,6 +26,13 @@ final class TlsProbe {
   }
 
   static String connect(GrpcClientTransport.Builder client, String address) {
+    // gRPC ends a client's TLS handshake after 10 s, and has no setting for that.
+    return Polling.await()
+        .pollInSameThread()
+        .until(() -> connectOnce(client, address), result -> !result.contains("timed out"));
+  }
+
+  private static String connectOnce(GrpcClientTransport.Builder client, String address) {
     try (GrpcClientTransport transport = NoDialTimeout.clients(client)) {
       RecordingListener observed = new RecordingListener();
       transport.connect(address, observed);

@@ -40,7 +40,7 @@ class TokenDialTest {
     var files = new TestCertificateAuthority("ours").issue(directory, "bowline://test/node/n1");
     node =
         TestHost.start(
-                GrpcTransport.builder()
+                NoHelloTimeout.builder()
                     .listen("127.0.0.1:0")
                     .tls(files.tls())
                     .authenticator(Optional::of),

@@ -75,7 +75,7 @@ class UnauthorizedCallerTest {
   private TestHost node(String id, UnaryOperator<GrpcTransport.Builder> configure)
       throws Exception {
     GrpcTransport.Builder builder =
-        GrpcTransport.builder().listen("127.0.0.1:0").tls(tls("test/node/" + id));
+        NoHelloTimeout.builder().listen("127.0.0.1:0").tls(tls("test/node/" + id));
     TestHost host =
         TestHost.start(
                 configure.apply(builder),
@@ -356,7 +356,7 @@ class UnauthorizedCallerTest {
 
   @Test
   void secondAuthenticatorIsRefused() {
-    GrpcTransport.Builder builder = GrpcTransport.builder().authenticator(Optional::of);
+    GrpcTransport.Builder builder = NoHelloTimeout.builder().authenticator(Optional::of);
 
     assertThatThrownBy(() -> builder.authenticator(Optional::of))
         .hasMessageContaining("authenticator is already set");
@@ -372,7 +372,7 @@ class UnauthorizedCallerTest {
 
   @Test
   void transportNeedsTlsOrPlaintext() {
-    assertThatThrownBy(GrpcTransport.builder().listen("127.0.0.1:0")::build)
+    assertThatThrownBy(NoHelloTimeout.builder().listen("127.0.0.1:0")::build)
         .hasMessageContainingAll("tls(...)", "plaintext()");
     assertThatThrownBy(GrpcClientTransport.builder()::build)
         .hasMessageContainingAll("tls(...)", "plaintext()");

@@ -22,10 +22,6 @@ import org.jspecify.annotations.Nullable;
 public final class AcceptedConnection {
   static final Attributes.Key<AcceptedConnection> KEY = Attributes.Key.create("bowline.visit");
 
-  /// Time that a caller has to identify itself with a hello, the first message of a stream. For the
-  /// first stream of a connection, it includes the TLS handshake.
-  static final long HELLO_TIMEOUT_SECONDS = 5;
-
   /// Maximum open streams that have not yet sent a hello, the first message, which identifies the
   /// caller. Further streams are refused.
   public static final int MAX_STREAMS_WITHOUT_HELLO = 1_024;
@@ -34,7 +30,6 @@ public final class AcceptedConnection {
   /// Small replies burden the garbage collector long before they fill the byte budget.
   public static final int MAX_BACKLOGGED_STREAMS = 128;
 
-  private static final long HELLO_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(HELLO_TIMEOUT_SECONDS);
   private static final int MAX_BYTES_BEFORE_HELLO = 64 << 10;
   private static final int MAX_RESERVED_POOL_STREAMS = 16;
   private static final long THROTTLE_THRESHOLD_BYTES = 8 << 20;
@@ -100,14 +95,17 @@ public final class AcceptedConnection {
   }
 
   void startHelloTimeout() {
-    cancelTimeout =
-        socket.schedule(
-            HELLO_TIMEOUT_NANOS,
-            () ->
-                close(
-                    "the handshake timed out: the caller sent no hello within "
-                        + HELLO_TIMEOUT_SECONDS
-                        + " s"));
+    cancelTimeout = socket.schedule(helloTimeoutNanos(), () -> close(helloTimeoutReason()));
+  }
+
+  private long helloTimeoutNanos() {
+    return TimeUnit.SECONDS.toNanos(admission.helloTimeoutSeconds);
+  }
+
+  private String helloTimeoutReason() {
+    return "the handshake timed out: the caller sent no hello within "
+        + admission.helloTimeoutSeconds
+        + " s";
   }
 
   /// Records when the remote side's certificate expires.
@@ -220,7 +218,7 @@ public final class AcceptedConnection {
     if (!helloCheckScheduled && !awaitingHello.isEmpty()) {
       helloCheckScheduled = true;
       socket.schedule(
-          HELLO_TIMEOUT_NANOS - awaitingHello.getFirst().ageNanos(),
+          helloTimeoutNanos() - awaitingHello.getFirst().ageNanos(),
           this::closeStreamsWithoutHello);
     }
   }
@@ -228,11 +226,8 @@ public final class AcceptedConnection {
   private void closeStreamsWithoutHello() {
     helloCheckScheduled = false;
     for (AcceptedStream stream : List.copyOf(awaitingHello)) {
-      if (stream.ageNanos() >= HELLO_TIMEOUT_NANOS && awaitingHello.remove(stream)) {
-        stream.end(
-            "the handshake timed out: the caller sent no hello within "
-                + HELLO_TIMEOUT_SECONDS
-                + " s");
+      if (stream.ageNanos() >= helloTimeoutNanos() && awaitingHello.remove(stream)) {
+        stream.end(helloTimeoutReason());
       }
     }
     scheduleHelloCheck();

@@ -36,6 +36,7 @@ public final class StreamAdmission {
       Set.of(Status.Code.RESOURCE_EXHAUSTED, Status.Code.INVALID_ARGUMENT, Status.Code.DATA_LOSS);
 
   final TransportBudget budget;
+  final int helloTimeoutSeconds;
   final ThrottledWarnings warnings;
   public final AddressRateLimiter addressLimiter;
 
@@ -49,11 +50,12 @@ public final class StreamAdmission {
   private final AccessControl accessControl;
 
   public StreamAdmission(
-      TransportBudget configured,
+      TransportLimits limits,
       AccessControl accessControl,
       ThrottledWarnings warnings,
       Scheduler timer) {
-    this.budget = capConnections(configured);
+    this.budget = capConnections(limits.budget());
+    this.helloTimeoutSeconds = limits.helloTimeoutSeconds();
     this.accessControl = accessControl;
     this.warnings = warnings;
     this.addressLimiter =

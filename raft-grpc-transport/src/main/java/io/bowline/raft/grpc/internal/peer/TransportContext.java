@@ -83,7 +83,7 @@ public final class TransportContext {
     this.limits = limits;
     this.warnings = warnings;
     this.accessControl = accessControl;
-    this.admission = new StreamAdmission(limits.budget(), accessControl, warnings, timer);
+    this.admission = new StreamAdmission(limits, accessControl, warnings, timer);
     this.loops = new NettyEventLoops(warnings);
     this.timer = timer;
     this.onInboundConnection = onInboundConnection;

@@ -26,7 +26,7 @@ class ConnectionResourcePoolTest {
   private final SystemScheduler timer = new SystemScheduler("closed");
   private final StreamAdmission admission =
       new StreamAdmission(
-          BUDGET,
+          TransportLimits.defaults().with(1, 1, BUDGET, 5),
           new AccessControl(null, null, Authorizer.ALL_GROUPS),
           new ThrottledWarnings(GuardedLogger.of(ConnectionResourcePoolTest.class), () -> 0),
           timer);
