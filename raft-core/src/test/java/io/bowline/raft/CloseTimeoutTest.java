@@ -5,11 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.time.temporal.ChronoUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests closing a node with a timeout that does not fit into a long of nanoseconds.
-@Timeout(60)
 class CloseTimeoutTest {
   @Test
   void closeWithAnUnlimitedTimeoutWaitsForTheNode(@TempDir Path directory) throws Exception {

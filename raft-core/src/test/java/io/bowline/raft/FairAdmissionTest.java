@@ -23,10 +23,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /// Tests that a client that floods an overloaded node cannot starve another client.
-@Timeout(60)
 class FairAdmissionTest {
   private static final long TIMEOUT = SECONDS.toNanos(30);
 

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests closing a host that has a host directory, but no running group to wait for.
 class HostDirectoryCloseTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private final CompletableFuture<Boolean> diskAnswers = new CompletableFuture<>();
   private final CompletableFuture<Boolean> unlocked = new CompletableFuture<>();

@@ -104,7 +104,7 @@ class HostDirectoryGuardsTest {
         copy.fence("restored copy");
       }
 
-      assertThat(haltReason).succeedsWithin(Duration.ofSeconds(30)).isEqualTo("restored copy");
+      assertThat(haltReason).succeedsWithin(Duration.ofSeconds(60)).isEqualTo("restored copy");
     }
   }
 

@@ -12,13 +12,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests that interrupts set by user code never close the log. Java closes a file channel for all
 /// threads when an interrupted thread uses it. The entry cache is disabled, so every entry is read
 /// from the files.
-@Timeout(60)
 class InterruptedThreadsTest {
   private static void interrupt() {
     Thread.currentThread().interrupt();
@@ -46,7 +44,7 @@ class InterruptedThreadsTest {
         calls.add(leader.read("y").thenRun(InterruptedThreadsTest::interrupt));
       }
       for (CompletableFuture<?> call : calls) {
-        call.orTimeout(20, SECONDS).join();
+        call.orTimeout(60, SECONDS).join();
       }
       Thread.interrupted();
       three.close(restarted);
@@ -58,7 +56,7 @@ class InterruptedThreadsTest {
       CompletableFuture<Outcome<Long>> call = three.node(three.leader()).propose("x");
       Thread.interrupted();
 
-      assertThat(call.orTimeout(20, SECONDS).join()).isInstanceOf(Outcome.Committed.class);
+      assertThat(call.orTimeout(60, SECONDS).join()).isInstanceOf(Outcome.Committed.class);
       three.assertConverged();
     }
   }

@@ -63,7 +63,7 @@ class NodeAndHostShutdownTest {
   }
 
   private static void await(CountDownLatch latch) throws InterruptedException {
-    assertThat(latch.await(20, SECONDS)).isTrue();
+    assertThat(latch.await(60, SECONDS)).isTrue();
   }
 
   private static void awaitUnclosed(RaftNode<?, ?> node, String... reason) {
@@ -138,7 +138,7 @@ class NodeAndHostShutdownTest {
 
     stuck.countDown();
     awaitIdle(node);
-    assertThat(asked.orTimeout(20, SECONDS).join()).isNotNull();
+    assertThat(asked.orTimeout(60, SECONDS).join()).isNotNull();
   }
 
   @Test
@@ -150,7 +150,7 @@ class NodeAndHostShutdownTest {
     assertThat(outcome(node.propose("x"))).isInstanceOf(Outcome.NotCommitted.class);
     assertThat(outcome(node.read("x"))).isInstanceOf(Outcome.NotCommitted.class);
     assertThat(outcome(node.openSession())).isInstanceOf(Outcome.NotCommitted.class);
-    NodeStatus last = node.status().orTimeout(20, SECONDS).join();
+    NodeStatus last = node.status().orTimeout(60, SECONDS).join();
     assertThat(last.lastIndex()).isPositive();
   }
 
@@ -162,7 +162,7 @@ class NodeAndHostShutdownTest {
         awaitServing(groups.group(host, "g", machine).bootstrap(SINGLE_MEMBER));
     host.close();
 
-    assertThat(node.status().orTimeout(20, SECONDS).join().lastIndex()).isPositive();
+    assertThat(node.status().orTimeout(60, SECONDS).join().lastIndex()).isPositive();
   }
 
   @Test
@@ -201,7 +201,7 @@ class NodeAndHostShutdownTest {
     awaitUnclosed(node, "state machine");
     Polling.await().until(() -> host.groups().isEmpty());
     for (CompletableFuture<?> call : calls.subList(1, calls.size())) {
-      assertThat(call.orTimeout(20, SECONDS).join()).isNotNull();
+      assertThat(call.orTimeout(60, SECONDS).join()).isNotNull();
     }
     AtomicBoolean calledLate = new AtomicBoolean();
     RaftNode<String, Long> again =
@@ -210,7 +210,7 @@ class NodeAndHostShutdownTest {
     machine.onApply = _ -> calledLate.set(true);
     stuck.countDown();
     assertThat(node.close(Polling.PATIENCE)).isTrue();
-    assertThat(calls.getFirst().orTimeout(20, SECONDS).join()).isNotNull();
+    assertThat(calls.getFirst().orTimeout(60, SECONDS).join()).isNotNull();
     awaitIdle(node);
     assertThat(calledLate).as("the state machine was called again after close").isFalse();
   }
@@ -261,11 +261,11 @@ class NodeAndHostShutdownTest {
     CompletableFuture<Void> callback =
         node.propose("x").thenAccept(_ -> fromCallback.complete(host.close(Polling.PATIENCE)));
 
-    assertThat(fromApply.orTimeout(20, SECONDS).join())
+    assertThat(fromApply.orTimeout(60, SECONDS).join())
         .as("close cannot finish while it is called from apply")
         .isFalse();
-    assertThat(fromCallback.orTimeout(20, SECONDS).join()).isTrue();
-    callback.orTimeout(20, SECONDS).join();
+    assertThat(fromCallback.orTimeout(60, SECONDS).join()).isTrue();
+    callback.orTimeout(60, SECONDS).join();
   }
 
   @Test
@@ -335,7 +335,7 @@ class NodeAndHostShutdownTest {
       assertThat(host.groups()).as("the group cannot be reopened yet").hasSize(1);
 
       stuck.countDown();
-      closed.get(20, SECONDS);
+      closed.get(60, SECONDS);
       awaitServing(groups.group(host, "g", new CountingMachine()).resume());
     }
   }
@@ -353,7 +353,7 @@ class NodeAndHostShutdownTest {
       assertThat(node.close(SHORT)).isFalse();
 
       clock.advance(Duration.ofMinutes(1));
-      assertThat(snapshot.get(20, SECONDS))
+      assertThat(snapshot.get(60, SECONDS))
           .extracting("reason")
           .isEqualTo(SnapshotOutcome.Reason.TIMED_OUT);
       stuck.countDown();

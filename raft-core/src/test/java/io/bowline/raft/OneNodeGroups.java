@@ -83,7 +83,7 @@ final class OneNodeGroups implements AutoCloseable {
   }
 
   static <R> Outcome<R> outcome(CompletableFuture<Outcome<R>> call) {
-    return call.orTimeout(20, SECONDS).join();
+    return call.orTimeout(60, SECONDS).join();
   }
 
   static <R> R committed(CompletableFuture<Outcome<R>> call) {

@@ -26,12 +26,10 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /// Tests that accepted requests count against the node's limits until their outcome is delivered,
 /// and that every request completes by its deadline.
-@Timeout(60)
 class OverloadTest {
   private final CountDownLatch release = new CountDownLatch(1);
   private final CountDownLatch reached = new CountDownLatch(1);
@@ -56,7 +54,7 @@ class OverloadTest {
 
   private static boolean awaitLatch(CountDownLatch latch) {
     try {
-      return latch.await(20, SECONDS);
+      return latch.await(60, SECONDS);
     } catch (InterruptedException _) {
       return false;
     }

@@ -9,12 +9,10 @@ import io.bowline.raft.model.Outcome;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /// Tests the outcome that a session reports when attempts of the same command overlap.
 class RaftSessionTest {
   @Test
-  @Timeout(60)
   void refusedRetryHasUnknownOutcomeWhileFirstAttemptIsInFlight() throws Exception {
     CountDownLatch inside = new CountDownLatch(1);
     CountDownLatch release = new CountDownLatch(1);

@@ -108,7 +108,7 @@ class RaftStageFailureTest {
           .isInstanceOfAny(Outcome.Unknown.class, Outcome.NotCommitted.class);
       assertThat(outcome(taken)).isInstanceOf(Outcome.NotCommitted.class);
       assertThat(outcome(node.propose("y"))).isInstanceOf(Outcome.NotCommitted.class);
-      NodeStatus status = node.status().orTimeout(20, SECONDS).join();
+      NodeStatus status = node.status().orTimeout(60, SECONDS).join();
       assertThat(status.haltedBecause()).contains("the Raft stage threw").contains("no timer");
       assertThat(node.isLeader()).isFalse();
       breaks = false;

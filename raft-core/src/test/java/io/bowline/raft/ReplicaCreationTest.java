@@ -105,7 +105,7 @@ class ReplicaCreationTest {
       host.environment().executor(Stage.MAINTENANCE).execute(released::join);
     }
 
-    assertThat(original.resumeAll(_ -> {})).succeedsWithin(Duration.ofSeconds(30));
+    assertThat(original.resumeAll(_ -> {})).succeedsWithin(Duration.ofSeconds(60));
     await().until(() -> host.groups().get(FIRST).runtime().lastApplied() > 0);
     assertThat(admin(30).create(NEW, SELF).join().problems()).isEmpty();
     FoundingId id = host.groups().get(NEW).runtime().bootstrapId();

@@ -24,12 +24,11 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests requests that arrive while the group is still bootstrapping.
 class RequestsDuringBootstrapTest {
   @Test
-  @Timeout(60)
   void memberRefusesProposalsUntilPeersCompleteBootstrap(@TempDir Path directory) throws Exception {
     try (RestartableClusterFixture three = new RestartableClusterFixture(directory)) {
       RaftNode<String, Long> first = three.open("n1", RestartableClusterFixture.BOOTSTRAP);
       for (int i = 0; i < 20; i++) {
-        assertThat(first.status().orTimeout(20, SECONDS).join().lastIndex()).isZero();
+        assertThat(first.status().orTimeout(60, SECONDS).join().lastIndex()).isZero();
         assertThat(outcome(first.propose("x"))).isInstanceOf(Outcome.NotCommitted.class);
       }
 

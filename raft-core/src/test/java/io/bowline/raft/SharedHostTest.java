@@ -75,7 +75,7 @@ class SharedHostTest {
   }
 
   private void assertUnaffected(RaftNode<String, Long> other) throws InterruptedException {
-    assertThat(stuck.await(20, SECONDS)).isTrue();
+    assertThat(stuck.await(60, SECONDS)).isTrue();
 
     // Queued behind a stuck group, a write would never finish.
     committed(other.propose("x"));

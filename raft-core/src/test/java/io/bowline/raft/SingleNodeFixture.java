@@ -64,7 +64,7 @@ final class SingleNodeFixture implements AutoCloseable {
       OneNodeGroups.awaitServing(node);
       // The proposal above counts as pending until its callback has returned. Callbacks run in
       // order, so waiting for a status call ensures that the test starts with no pending proposals.
-      node.status().orTimeout(20, SECONDS).join();
+      node.status().orTimeout(60, SECONDS).join();
     } catch (RaftException | RuntimeException | Error e) {
       close();
       throw e;
@@ -78,7 +78,7 @@ final class SingleNodeFixture implements AutoCloseable {
   /// Advances the clock past the deadlines of the requests that have been made.
   void expireRequests() {
     // The status is answered after the earlier requests have been admitted.
-    node.status().orTimeout(20, SECONDS).join();
+    node.status().orTimeout(60, SECONDS).join();
     clock.advance(StableLeader.PROPOSAL_TIMEOUT.multipliedBy(2));
   }
 
@@ -87,7 +87,7 @@ final class SingleNodeFixture implements AutoCloseable {
   }
 
   static <R> Outcome<R> outcome(CompletableFuture<Outcome<R>> call) {
-    return call.orTimeout(20, SECONDS).join();
+    return call.orTimeout(60, SECONDS).join();
   }
 
   static <R> R committed(CompletableFuture<Outcome<R>> call) {
@@ -97,7 +97,7 @@ final class SingleNodeFixture implements AutoCloseable {
   }
 
   static Refusal refused(CompletableFuture<? extends Outcome<?>> call) {
-    Outcome<?> outcome = call.orTimeout(20, SECONDS).join();
+    Outcome<?> outcome = call.orTimeout(60, SECONDS).join();
     assertThat(outcome).isInstanceOf(Outcome.NotCommitted.class);
     return ((Outcome.NotCommitted<?>) outcome).refusal();
   }

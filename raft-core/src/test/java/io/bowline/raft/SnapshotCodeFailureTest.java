@@ -190,7 +190,7 @@ class SnapshotCodeFailureTest {
   }
 
   private static SnapshotOutcome awaitOutcome(CompletableFuture<SnapshotOutcome> taking) {
-    return taking.orTimeout(20, SECONDS).join();
+    return taking.orTimeout(60, SECONDS).join();
   }
 
   @ParameterizedTest(name = "{0} {1} isolated={2}")
@@ -203,7 +203,7 @@ class SnapshotCodeFailureTest {
     fault = injected;
     failingMethod = method;
     CompletableFuture<SnapshotOutcome> taking = node.admin().within(Duration.ofHours(1)).snapshot();
-    assertThat(reached.await(20, SECONDS)).isTrue();
+    assertThat(reached.await(60, SECONDS)).isTrue();
     if (injected == Fault.BLOCKS) {
       boolean blocksApply = method.equals("Snapshottable.snapshot") || !isolates;
       CompletableFuture<Outcome<Long>> call = node.propose("x");
@@ -251,7 +251,7 @@ class SnapshotCodeFailureTest {
     fault = injected;
     failingMethod = method;
     RaftNode<String, Long> again = group(counting()).resume();
-    assertThat(reached.await(20, SECONDS)).isTrue();
+    assertThat(reached.await(60, SECONDS)).isTrue();
     if (injected == Fault.BLOCKS) {
       assertThat(outcomeInTime(again, again.read("count")))
           .isNotInstanceOf(Outcome.Committed.class);

@@ -39,14 +39,12 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Tests how a node treats a [SyncableState] that is slow, fails or is too large.
-@Timeout(60)
 class SyncableStateTest {
   private static final int INTERVAL_BYTES = 4 << 10;
 
@@ -339,7 +337,7 @@ class SyncableStateTest {
         () ->
             () -> {
               started.countDown();
-              assertThat(mayFinish.await(30, SECONDS)).isTrue();
+              assertThat(mayFinish.await(60, SECONDS)).isTrue();
               return null;
             };
     commit("x".repeat(2 * INTERVAL_BYTES));

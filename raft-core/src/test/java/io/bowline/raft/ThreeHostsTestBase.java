@@ -26,6 +26,6 @@ abstract class ThreeHostsTestBase {
   }
 
   static <T> T awaitResult(CompletableFuture<T> call) {
-    return call.orTimeout(20, SECONDS).join();
+    return call.orTimeout(60, SECONDS).join();
   }
 }

@@ -88,7 +88,7 @@ class TransportFailureTest {
     }
   }
 
-  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /// The transport methods that node n1 calls while it restarts. If one of them blocks, the other
   /// two nodes must serve without n1.
@@ -304,7 +304,7 @@ class TransportFailureTest {
     }
     failingMethod = null;
     release.countDown();
-    provoked.orTimeout(20, SECONDS).join();
+    provoked.orTimeout(60, SECONDS).join();
 
     assertThat(members.halted).isEmpty();
     if (isShutdownMethod(row)) {

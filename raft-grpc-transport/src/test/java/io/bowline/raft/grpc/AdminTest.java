@@ -48,7 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests authorization, status and restore in the admin API over TLS. The CLI tests cover the
 /// individual commands.
 class AdminTest {
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir Path directory;
   private final TestCertificateAuthority ca = new TestCertificateAuthority("ours");

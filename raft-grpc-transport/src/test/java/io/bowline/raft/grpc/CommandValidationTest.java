@@ -260,6 +260,7 @@ class CommandValidationTest {
             1,
             node ->
                 withCodecs(node.group(new Gate()))
+                    .config(StableLeader.config().build())
                     .admit((submitter, command) ->
                         submitter.isMember() || command.charAt(1) == 'k'))) {
       reply(cluster.client().submitAndWait("ok"));
@@ -286,6 +287,7 @@ class CommandValidationTest {
       RaftNode<String, Long> node =
           withCodecs(host.group(TestHost.GROUP, new Gate()))
               .admit((submitter, _) -> seen.add(submitter) && submitter.isMember())
+              .config(StableLeader.config().build())
               .directory(directory.resolve("data"))
               .bootstrap(Membership.of(Member.voter(N1, host.address())));
       try (var member = node.openClient();

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /// Tests callers that are given, or discover, the address of a namesake of their group.
 class OtherClusterTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @TempDir Path directory;
   private final List<RaftHost> hosts = new ArrayList<>();

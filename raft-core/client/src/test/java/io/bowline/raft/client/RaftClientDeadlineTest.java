@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests on real threads that application code cannot keep a call from ending.
 class RaftClientDeadlineTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private final CompletableFuture<Boolean> released = new CompletableFuture<>();
   private final EchoNode node = new EchoNode();

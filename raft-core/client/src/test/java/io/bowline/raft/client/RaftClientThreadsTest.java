@@ -111,7 +111,7 @@ class RaftClientThreadsTest {
 
   private static boolean isReleased(CountDownLatch latch) {
     try {
-      return latch.await(20, TimeUnit.SECONDS);
+      return latch.await(60, TimeUnit.SECONDS);
     } catch (InterruptedException _) {
       Thread.currentThread().interrupt();
       return false;

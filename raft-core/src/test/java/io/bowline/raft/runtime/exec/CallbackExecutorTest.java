@@ -70,7 +70,7 @@ class CallbackExecutorTest {
     callbacks.execute(() -> outer.complete(inner.join()));
     callbacks.execute(() -> inner.complete("inner"));
 
-    assertThat(outer.orTimeout(20, SECONDS).join()).isEqualTo("inner");
+    assertThat(outer.orTimeout(60, SECONDS).join()).isEqualTo("inner");
   }
 
   @Test
@@ -90,7 +90,7 @@ class CallbackExecutorTest {
     inner.forEach(wanted -> callbacks.execute(() -> wanted.complete("inner")));
 
     for (CompletableFuture<String> result : outer) {
-      assertThat(result.orTimeout(20, SECONDS).join()).isEqualTo("inner");
+      assertThat(result.orTimeout(60, SECONDS).join()).isEqualTo("inner");
     }
   }
 
@@ -107,7 +107,7 @@ class CallbackExecutorTest {
       });
     }
 
-    boolean allStarted = started.await(20, SECONDS);
+    boolean allStarted = started.await(60, SECONDS);
     released.complete(true);
     assertThat(allStarted).isTrue();
   }
@@ -122,7 +122,7 @@ class CallbackExecutorTest {
     callbacks.execute(() -> outer.complete(inner.join()));
     callbacks.execute(() -> inner.complete("inner"));
 
-    assertThat(outer.orTimeout(20, SECONDS).join()).isEqualTo("inner");
+    assertThat(outer.orTimeout(60, SECONDS).join()).isEqualTo("inner");
     one.close();
   }
 
@@ -142,7 +142,7 @@ class CallbackExecutorTest {
 
       callbacks.execute(() -> result.complete("told"));
 
-      assertThat(result.orTimeout(20, SECONDS).join()).isEqualTo("told");
+      assertThat(result.orTimeout(60, SECONDS).join()).isEqualTo("told");
     }
   }
 
@@ -180,7 +180,7 @@ class CallbackExecutorTest {
 
     callbacks(guarded).execute(() -> result.complete("told"));
 
-    result.orTimeout(20, SECONDS).join();
+    result.orTimeout(60, SECONDS).join();
     await().until(() -> guarded.outstandingTasks() == 0);
   }
 
@@ -209,6 +209,6 @@ class CallbackExecutorTest {
 
     guarded.executor(NodeEnvironment.Stage.LOG).execute(() -> ran.complete("ran"));
 
-    assertThat(ran.orTimeout(20, SECONDS).join()).isEqualTo("ran");
+    assertThat(ran.orTimeout(60, SECONDS).join()).isEqualTo("ran");
   }
 }

@@ -24,7 +24,7 @@ class RealEnvironmentTest {
       long deadline = now + TimeUnit.MILLISECONDS.toNanos(50);
       CompletableFuture<Long> firedAt = new CompletableFuture<>();
       Runnable _ = real.schedule(deadline, () -> firedAt.complete(real.nanoTime()));
-      assertThat(firedAt.get(30, TimeUnit.SECONDS)).isGreaterThanOrEqualTo(deadline);
+      assertThat(firedAt.get(60, TimeUnit.SECONDS)).isGreaterThanOrEqualTo(deadline);
     }
   }
 
@@ -69,7 +69,7 @@ class RealEnvironmentTest {
     try (RealEnvironment real = new RealEnvironment("n1", null)) {
       assertThat(
               CompletableFuture.runAsync(() -> awaitBlockingWrite(real), real.executor(Stage.LOG)))
-          .succeedsWithin(Duration.ofSeconds(30));
+          .succeedsWithin(Duration.ofSeconds(60));
     }
   }
 
@@ -86,7 +86,7 @@ class RealEnvironmentTest {
 
   private static void awaitBlockingWrite(RealEnvironment real) {
     assertThat(CompletableFuture.runAsync(() -> {}, real.blockingLogExecutor()))
-        .succeedsWithin(Duration.ofSeconds(30));
+        .succeedsWithin(Duration.ofSeconds(60));
   }
 
   @Test

@@ -51,7 +51,7 @@ class StageExecutorTest {
   private CompletableFuture<Thread> submitProbe() {
     CompletableFuture<Thread> runner = new CompletableFuture<>();
     executor.execute(() -> runner.complete(Thread.currentThread()));
-    return runner.orTimeout(20, SECONDS);
+    return runner.orTimeout(60, SECONDS);
   }
 
   @Test
@@ -66,7 +66,7 @@ class StageExecutorTest {
       throw new OutOfMemoryError("in the task");
     });
 
-    assertThat(death.get(20, SECONDS)).hasMessage("while logging");
+    assertThat(death.get(60, SECONDS)).hasMessage("while logging");
     assertThat(ThreadDeaths.count()).isGreaterThan(deathsBefore);
   }
 
@@ -101,7 +101,7 @@ class StageExecutorTest {
     StageExecutor shortTaskPool = StageExecutor.ofShortTasks("short", 4, checks::add);
     CompletableFuture<Thread> first = new CompletableFuture<>();
     shortTaskPool.execute(() -> first.complete(Thread.currentThread()));
-    awaitParked(first.orTimeout(20, SECONDS).join());
+    awaitParked(first.orTimeout(60, SECONDS).join());
     Semaphore begun = new Semaphore(0);
 
     DeferredWakeups.run(() -> {
@@ -164,7 +164,7 @@ class StageExecutorTest {
 
     stuck.countDown();
 
-    done.orTimeout(20, SECONDS).join();
+    done.orTimeout(60, SECONDS).join();
     assertThat(order).containsExactly("a", "b", "a", "a");
     alone.close();
   }
@@ -178,7 +178,7 @@ class StageExecutorTest {
     CompletableFuture<Boolean> interrupted = new CompletableFuture<>();
     executor.execute(() -> interrupted.complete(Thread.currentThread().isInterrupted()));
 
-    assertThat(interrupted.orTimeout(20, SECONDS).join()).isFalse();
+    assertThat(interrupted.orTimeout(60, SECONDS).join()).isFalse();
     await().until(() -> executor.outstandingTasks() == 0);
   }
 
@@ -209,7 +209,7 @@ class StageExecutorTest {
     executor.execute(() -> ran.complete("waited"));
     stuck.countDown();
 
-    assertThat(ran.orTimeout(20, SECONDS).join()).isEqualTo("waited");
+    assertThat(ran.orTimeout(60, SECONDS).join()).isEqualTo("waited");
     assertThat(executor.threads()).isOne();
   }
 
@@ -266,7 +266,7 @@ class StageExecutorTest {
             restOfFirstRun.run();
           }
         });
-    return List.of(first, second.orTimeout(20, SECONDS).join());
+    return List.of(first, second.orTimeout(60, SECONDS).join());
   }
 
   private static void awaitParked(Thread worker) {

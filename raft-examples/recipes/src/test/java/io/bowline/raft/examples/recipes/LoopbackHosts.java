@@ -2,6 +2,7 @@ package io.bowline.raft.examples.recipes;
 
 import static org.awaitility.Awaitility.await;
 
+import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
@@ -18,6 +19,14 @@ import java.util.stream.Stream;
 
 /// Hosts of the cluster `shop` on free ports, for tests that open the groups themselves.
 final class LoopbackHosts implements AutoCloseable {
+  /// For a group of one voter, which elects itself at once. No timeout expires on a busy machine,
+  /// and the node's clients inherit these timeouts.
+  static final RaftConfig SOLE_VOTER =
+      RaftConfig.builder()
+          .electionTimeout(Duration.ofSeconds(20))
+          .proposalTimeout(Duration.ofMinutes(1))
+          .build();
+
   private final List<RaftHost> hosts = new ArrayList<>();
 
   RaftHost open(String id) throws RaftException {

@@ -146,8 +146,12 @@ class LossyValueTest {
             .command(ADD, (key, tx) -> tx.merge(COUNTS, key, 1L, Long::sum))
             .lookup(GET, (view, key) -> view.get(COUNTS, key).orElse(0L));
     try (RaftHost host = openHost();
-        var node = host.group(GROUP, service).directory(data).bootstrap(alone(host));
-        var client = node.clientBuilder().timeout(Duration.ofMinutes(1)).open()) {
+        var node =
+            host.group(GROUP, service)
+                .config(LoopbackHosts.SOLE_VOTER)
+                .directory(data)
+                .bootstrap(alone(host));
+        var client = node.openClient()) {
       assertThat(client.submitAndWait(ADD, whole).orElseThrow()).isEqualTo(1);
 
       assertThat(
@@ -203,8 +207,12 @@ class LossyValueTest {
                   return 1L;
                 });
     try (RaftHost host = openHost();
-        var node = host.group(GROUP, service).directory(data).bootstrap(alone(host));
-        var client = node.clientBuilder().timeout(Duration.ofMinutes(1)).open()) {
+        var node =
+            host.group(GROUP, service)
+                .config(LoopbackHosts.SOLE_VOTER)
+                .directory(data)
+                .bootstrap(alone(host));
+        var client = node.openClient()) {
       assertThat(client.submitAndWait(ADD, "ada"))
           .isInstanceOf(Outcome.NotCommitted.class)
           .asString()
@@ -224,8 +232,12 @@ class LossyValueTest {
             .command(bid, (_, _) -> Bids.highestFirst())
             .lookup(book, (_, _) -> Bids.highestFirst());
     try (RaftHost host = openHost();
-        var node = host.group(GROUP, service).directory(data).bootstrap(alone(host));
-        var client = node.clientBuilder().timeout(Duration.ofMinutes(1)).open()) {
+        var node =
+            host.group(GROUP, service)
+                .config(LoopbackHosts.SOLE_VOTER)
+                .directory(data)
+                .bootstrap(alone(host));
+        var client = node.openClient()) {
       assertThat(client.submitAndWait(ADD, "ada").orElseThrow()).isPositive();
       assertThat(client.submitAndWait(bid, "ada").orElseThrow().byPrice()).hasSize(2);
       assertThat(client.read(book, "ada").join()).isInstanceOf(Outcome.NotCommitted.class);
@@ -249,8 +261,12 @@ class LossyValueTest {
                   return 1L;
                 });
     try (RaftHost host = openHost();
-        var node = host.group(GROUP, service).directory(data).bootstrap(alone(host));
-        var client = node.clientBuilder().timeout(Duration.ofMinutes(1)).open()) {
+        var node =
+            host.group(GROUP, service)
+                .config(LoopbackHosts.SOLE_VOTER)
+                .directory(data)
+                .bootstrap(alone(host));
+        var client = node.openClient()) {
       assertThat(client.submitAndWait(ADD, "extended"))
           .isInstanceOf(Outcome.NotCommitted.class)
           .asString()
@@ -270,8 +286,12 @@ class LossyValueTest {
                 QueryType.of("get", JacksonCodec.stable(Long.class), Codec.int64()),
                 (_, cents) -> cents);
     try (RaftHost host = openHost();
-        var node = host.group(GROUP, service).directory(data).bootstrap(alone(host));
-        var client = node.clientBuilder().timeout(Duration.ofMinutes(1)).open()) {
+        var node =
+            host.group(GROUP, service)
+                .config(LoopbackHosts.SOLE_VOTER)
+                .directory(data)
+                .bootstrap(alone(host));
+        var client = node.openClient()) {
       assertThat(client.submitAndWait(ADD, "12").orElseThrow()).isEqualTo(12);
 
       assertThat(

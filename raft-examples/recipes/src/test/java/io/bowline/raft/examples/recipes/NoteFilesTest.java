@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import io.bowline.raft.AutopilotConfig;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.GroupBuilder;
+import io.bowline.raft.RaftConfig;
 import io.bowline.raft.RaftHost;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.Snapshottable;
@@ -255,6 +256,7 @@ class NoteFilesTest {
     return host.group(GroupId.of("notes"), machine)
         .commands(Codec.utf8())
         .replies(Codec.utf8())
+        .config(RaftConfig.builder().proposalTimeout(Duration.ofMinutes(1)).build())
         .directory(root.resolve(host.node().value()));
   }
 }

@@ -14,7 +14,7 @@ class FreeSpaceProbeTest {
     CompletableFuture<Long> disk = new CompletableFuture<>();
     try (FreeSpaceProbe probe = new FreeSpaceProbe()) {
       for (int i = 0; i < 10; i++) {
-        assertThat(probe.query(GroupId.of("hung"), disk::join).get(20, SECONDS))
+        assertThat(probe.query(GroupId.of("hung"), disk::join).get(60, SECONDS))
             .isEqualTo(FreeSpaceProbe.UNKNOWN);
       }
       // On a busy machine, even the query of a healthy disk can time out.

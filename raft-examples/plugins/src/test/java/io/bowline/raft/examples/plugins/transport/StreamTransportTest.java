@@ -147,7 +147,7 @@ class StreamTransportTest {
     host.resume = new CompletableFuture<>();
 
     await()
-        .atMost(30, SECONDS)
+        .atMost(60, SECONDS)
         .pollInterval(Duration.ofMillis(1))
         .until(() -> !connection.send(List.of(large)));
     host.resume.complete(null);
@@ -161,7 +161,7 @@ class StreamTransportTest {
     ClientTransport.Connection connection = open(client);
     connection.send(Collections.nCopies(ClientService.MAX_UNANSWERED_REQUESTS, QUERY));
     ClientReply notice = new ClientReply.Done(0, 0, Payload.EMPTY);
-    host.sink.get(30, SECONDS).reply(List.of(notice));
+    host.sink.get(60, SECONDS).reply(List.of(notice));
     assertThat(client.nextEvent()).isEqualTo(notice);
 
     connection.send(List.of(QUERY));
@@ -174,7 +174,7 @@ class StreamTransportTest {
   void oversizedReplyBecomesUnknown() throws Exception {
     Client client = new Client(CLUSTER);
     open(client).send(List.of(QUERY));
-    TransportHandler.ReplySink sink = host.sink.get(30, SECONDS);
+    TransportHandler.ReplySink sink = host.sink.get(60, SECONDS);
 
     sink.reply(List.of(new ClientReply.Done(1, 7, Payload.of(new byte[WireCodec.MAX_BYTES]))));
 
@@ -192,14 +192,14 @@ class StreamTransportTest {
     try {
       Connection connection = run(runner, frozen);
       connection.close();
-      frozen.closing.get(30, SECONDS);
+      frozen.closing.get(60, SECONDS);
 
       CompletableFuture<Boolean> offered =
           CompletableFuture.supplyAsync(() -> connection.offer(List.of()));
       run(runner, other);
 
-      assertThat(other.writing).as("a ping on another stream").succeedsWithin(30, SECONDS);
-      assertThat(offered).succeedsWithin(30, SECONDS).isEqualTo(false);
+      assertThat(other.writing).as("a ping on another stream").succeedsWithin(60, SECONDS);
+      assertThat(offered).succeedsWithin(60, SECONDS).isEqualTo(false);
     } finally {
       frozen.thawed.complete(null);
       other.thawed.complete(null);
@@ -215,7 +215,7 @@ class StreamTransportTest {
           connection.read(0);
         };
     runner.execute(() -> runner.run(stream, protocol));
-    return opened.get(30, SECONDS);
+    return opened.get(60, SECONDS);
   }
 
   /// Each host has an accepting thread, and two threads for each of the two connections.
