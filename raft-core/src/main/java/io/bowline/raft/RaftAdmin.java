@@ -22,6 +22,7 @@ import io.bowline.raft.model.SnapshotOutcome;
 import io.bowline.raft.model.StateHash;
 import io.bowline.raft.model.TransferOutcome;
 import io.bowline.raft.protocol.AppliedEntries;
+import io.bowline.raft.runtime.GroupActivator;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.StateHashCall;
 import io.bowline.raft.runtime.request.AdminRequests;
@@ -420,6 +421,36 @@ public final class RaftAdmin {
   /// @return the applied index, or the refusal that a linearizable read would get
   public CompletableFuture<Outcome<Long>> confirmReadIndex() {
     return node.confirmReadIndex();
+  }
+
+  /// Lets a group that comes from a restore or a recovery perform its calls, run its leader tasks
+  /// and follow the date (docs/operations/recover.md). Check its data first, because overdue timers
+  /// fire and pending calls are repeated at once. This node must be the leader. A group that does
+  /// not wait is left unchanged, so the call is safe to repeat.
+  ///
+  /// @param now the caller's clock, preferably from another machine than the leader's
+  /// @return whether the group was waiting. The call is refused as [Refusal.Invalid] if the
+  ///   leader's clock is over a minute from `now`, or over a minute behind the stored date. Other
+  ///   outcomes are those of [RaftNode#propose]
+  public CompletableFuture<Outcome<Boolean>> activate(Instant now) {
+    return activate(now.toEpochMilli() - node.host().environment().currentTimeMillis(), false);
+  }
+
+  /// Like [#activate(Instant)], but trusts the leader's clock, so the date may step back. It also
+  /// gives the date back to a sole voter whose clock is behind its stored date.
+  ///
+  /// @return whether the group was waiting, or had lost its date in that way
+  public CompletableFuture<Outcome<Boolean>> activateAcceptingClock() {
+    return activate(0, true);
+  }
+
+  private CompletableFuture<Outcome<Boolean>> activate(long callerAhead, boolean acceptsClock) {
+    GroupActivator activator = runtime.activator();
+    return activator == null
+        ? confirmReadIndex().thenApply(read -> read.map(_ -> false))
+        : confirmReadIndex()
+            .thenCompose(read -> activator.activate(read, callerAhead, acceptsClock))
+            .thenApplyAsync(outcome -> outcome, runtime.callbacks());
   }
 
   /// Takes a snapshot on this node and writes it to a stream while the group keeps serving

@@ -229,12 +229,16 @@ public final class RaftNode<C, R> implements AutoCloseable {
     if (tick != null && adapter.stateMachine() instanceof TimedStateMachine<C, R> timed) {
       runtime.scheduleTicks(timed::nextDeadline, term -> proposeInTerm(tick, term, true));
     }
-    if (adapter.stateMachine() instanceof QueryableStateMachine<C, R> service
-        && service.serviceDeclaration().usesDates()) {
+    StateMachine<C, R> machine = adapter.stateMachine();
+    boolean usesDates =
+        machine instanceof QueryableStateMachine<C, R> service
+            && service.serviceDeclaration().usesDates();
+    if (usesDates || (machine instanceof CallStore calls && !calls.callTables().isEmpty())) {
       Supplier<OptionalLong> dates =
-          runtime.correctDates(
-              host.services.clocks, term -> command -> proposeBuiltIn(command, term));
-      if (service instanceof DateEstimateReceiver receiver) {
+          runtime.addActivator(
+              usesDates ? host.services.clocks : null,
+              term -> command -> proposeBuiltIn(command, term));
+      if (usesDates && machine instanceof DateEstimateReceiver receiver) {
         receiver.attachDateEstimate(dates);
       }
     }

@@ -100,8 +100,7 @@ public final class RaftSession<C, R> {
   /// is in flight or may have been applied.
   private synchronized Outcome<R> combineWithOtherAttempts(
       Attempts attempts, boolean began, Outcome<R> outcome) {
-    if (outcome instanceof Outcome.NotCommitted<R>(Refusal.Invalid invalid, _)
-        && invalid.kind() != Refusal.Invalid.Kind.REFUSED) {
+    if (outcome instanceof Outcome.NotCommitted<R>(Refusal refusal, _) && isRejection(refusal)) {
       return outcome; // the handler has rejected the command, and every attempt gets that result
     }
     if (began && outcome instanceof Outcome.NotCommitted<R>) {
@@ -113,6 +112,13 @@ public final class RaftSession<C, R> {
               + not.refusal());
     }
     return outcome;
+  }
+
+  /// A command is unconfirmed only if its handler has found no date.
+  private static boolean isRejection(Refusal refusal) {
+    return refusal instanceof Refusal.Unconfirmed
+        || (refusal instanceof Refusal.Invalid invalid
+            && invalid.kind() != Refusal.Invalid.Kind.REFUSED);
   }
 
   /// Proposes a command that the caller will not retry, with a sequence number that is reserved and

@@ -6,9 +6,13 @@ import io.bowline.raft.runtime.compare.ReplicaComparator;
 import io.bowline.raft.runtime.observe.NodeEventListener.LeaderView;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /// Notifies the components that work only on a leader whose state is up to date: the scheduler of
 /// ticks, the corrector of the date, the dispatchers of calls, and the application's leader tasks.
+///
+/// The last two act on other systems, so they hear of no batch while the group waits for its
+/// [activation][GroupActivator].
 ///
 /// Services are added before the node starts.
 public final class LeaderServices {
@@ -18,7 +22,8 @@ public final class LeaderServices {
     default void start() {}
 
     /// Called on the apply stage after each batch that ends in the term which this node leads. The
-    /// leadership may end at any moment, even before this call.
+    /// leadership may end at any moment, even before this call. A service that acts on other
+    /// systems is also called on the Raft stage when the group turns out to be active.
     void onBatchApplied(long term);
 
     /// Called on the Raft stage after the role, term or known leader changed.
@@ -32,11 +37,18 @@ public final class LeaderServices {
   }
 
   private final List<Service> services = new ArrayList<>(0);
+
+  /// The subset of [#services] that acts on other systems.
+  private final List<Service> acting = new ArrayList<>(0);
+
   private final NodeLifecycle lifecycle;
   private final ReplicaComparator comparator;
 
   /// The term of the last entry that this node has applied since it started, or 0.
   private volatile long appliedTerm;
+
+  /// Null unless the service has calls or dates.
+  private @Nullable GroupActivator activator;
 
   LeaderServices(NodeLifecycle lifecycle, ReplicaComparator comparator) {
     this.lifecycle = lifecycle;
@@ -52,12 +64,37 @@ public final class LeaderServices {
     services.add(service);
   }
 
+  void addActing(Service service) {
+    services.add(service);
+    acting.add(service);
+  }
+
+  void setActivator(GroupActivator groupActivator) {
+    activator = groupActivator;
+    services.add(groupActivator);
+  }
+
+  @Nullable GroupActivator activator() {
+    return activator;
+  }
+
   void onBatchApplied(EntryId last) {
     appliedTerm = last.term();
     if (leads(last.term())) {
+      boolean isActive = activator == null || activator.isActive();
       for (Service service : services) {
-        service.onBatchApplied(last.term());
+        if (isActive || !acting.contains(service)) {
+          service.onBatchApplied(last.term());
+        }
       }
+    }
+  }
+
+  /// Starts the services that have waited, because an idle group applies no further batch.
+  void onActivated() {
+    long term = appliedTerm;
+    if (leads(term)) {
+      acting.forEach(service -> service.onBatchApplied(term));
     }
   }
 

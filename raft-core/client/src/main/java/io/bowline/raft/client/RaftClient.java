@@ -690,7 +690,7 @@ public final class RaftClient<C, R> implements AutoCloseable {
 
     /// A rejection is the command's only result, so it is definite even after a lost attempt.
     private Outcome<R> rejected(String reason) {
-      return new Outcome.NotCommitted<>(Refusal.Invalid.ofRejection(reason), null);
+      return new Outcome.NotCommitted<>(Refusal.ofRejection(reason), null);
     }
 
     private Outcome<R> undecodable(long index, Throwable thrown) {

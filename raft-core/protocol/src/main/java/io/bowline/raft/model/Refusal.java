@@ -7,6 +7,20 @@ public sealed interface Refusal {
   /// Returns whether the same call can succeed later or on another node.
   boolean retryable();
 
+  /// Returns the refusal for a committed reply that is a rejection.
+  ///
+  /// @param reason the [reply's reason][Reply#rejection]
+  /// @return [Unconfirmed] if the group had no date, and otherwise [Invalid], of the kind
+  ///   [Invalid.Kind#REJECTED] or [Invalid.Kind#HANDLER_FAILED]
+  static Refusal ofRejection(String reason) {
+    if (Reply.isMissingDate(reason)) {
+      return new Unconfirmed(reason);
+    }
+    return new Invalid(
+        reason,
+        Reply.isHandlerFailure(reason) ? Invalid.Kind.HANDLER_FAILED : Invalid.Kind.REJECTED);
+  }
+
   /// The named `limit` was reached. `allowed` is its value and `now` is the current usage.
   record Overloaded(String limit, long allowed, long now) implements Refusal {
     @Override
@@ -60,6 +74,9 @@ public sealed interface Refusal {
   /// This member could not serve the read, because for an election timeout no leader told it the
   /// current commit index, or its state machine was busy, or reads have piled up while it is not
   /// serving. Try another member.
+  ///
+  /// A command gets this refusal if its handler needed the date while the group had none. Submit it
+  /// later as a new command, because a session repeats the refusal for the same sequence number.
   record Unconfirmed(String detail) implements Refusal {
     @Override
     public boolean retryable() {
@@ -137,15 +154,6 @@ public sealed interface Refusal {
     /// @param detail the reason, for people
     public Invalid(String detail) {
       this(detail, Kind.REFUSED);
-    }
-
-    /// Returns the refusal for a committed reply that is a rejection.
-    ///
-    /// @param reason the [reply's reason][Reply#rejection]
-    /// @return a refusal of the kind [Kind#REJECTED] or [Kind#HANDLER_FAILED]
-    public static Invalid ofRejection(String reason) {
-      return new Invalid(
-          reason, Reply.isHandlerFailure(reason) ? Kind.HANDLER_FAILED : Kind.REJECTED);
     }
 
     @Override

@@ -29,6 +29,13 @@ public final class Reply {
               + "|the (writes exceed maxWriteBytes|reads exceed maxReadBytes)=\\d+:"
               + " split the work into several commands");
 
+  /// The reasons with which a `RocksService` rejects a command for lack of a date. They never
+  /// change either.
+  private static final Pattern MISSING_DATE =
+      Pattern.compile(
+          "the date is unknown, because .+ check that the service calls usingDates\\(\\)"
+              + "|dates need feature level 4: .+ raise-feature-level 4");
+
   /// The value of a rejection.
   private record Rejected(String reason) {
     @Override
@@ -100,10 +107,13 @@ public final class Reply {
 
   /// Returns the refusal that a call reports instead of this reply.
   ///
-  /// @return empty unless the command was rejected. The [kind][Refusal.Invalid#kind] tells a
-  ///   handler's [Rejection] from its bug
-  public Optional<Refusal.Invalid> refusal() {
-    return rejection().map(Refusal.Invalid::ofRejection);
+  /// @return empty unless the command was rejected. See [Refusal#ofRejection]
+  public Optional<Refusal> refusal() {
+    return rejection().map(Refusal::ofRejection);
+  }
+
+  static boolean isMissingDate(String reason) {
+    return MISSING_DATE.matcher(reason).matches();
   }
 
   static boolean isHandlerFailure(String reason) {

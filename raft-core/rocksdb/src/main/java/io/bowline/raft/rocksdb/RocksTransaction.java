@@ -5,6 +5,7 @@ import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.rocksdb.engine.Engine;
 import io.bowline.raft.rocksdb.engine.KeySpan;
+import io.bowline.raft.runtime.date.Activation;
 import io.bowline.raft.runtime.date.GroupDate;
 import io.bowline.raft.runtime.exec.BuiltInCommand;
 import java.time.Instant;

@@ -10,6 +10,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.model.Command;
+import io.bowline.raft.model.MemberChange;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /// Runs a service with dates in the simulator, and moves its hosts' wall clocks.
 class WrongClocksTest {
@@ -115,7 +117,8 @@ class WrongClocksTest {
 
     alarms.write(DELAY, 1L);
     cluster.letPass(ofSeconds(20));
-    assertThat(refusalOf(alarms.tryToWrite(NOW, true))).isEqualTo(GroupDate.NOT_AGREED);
+    assertHasNoDate(alarms);
+    assertHasNoDate(alarms.at(cluster.leader()));
     assertThat(fired()).isEqualTo("1");
 
     cluster.heal();
@@ -158,12 +161,81 @@ class WrongClocksTest {
   }
 
   @Test
-  void soleVoterTrustsItsClock() {
+  void soleVoterFollowsAStepAhead() {
     start(1, StorageLayout.GROUP_DIRECTORY);
     shiftAll(SEVENTY_YEARS);
     cluster.letPass(ofSeconds(2));
 
     assertThat(now()).isGreaterThan(START + SEVENTY_YEARS.toMillis());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void soleVoterHasNoDateWhileItsClockIsBehindTheStoredDate(boolean restarts) {
+    start(1, StorageLayout.GROUP_DIRECTORY);
+    long before = now();
+    shiftAll(ofSeconds(-90));
+    if (restarts) {
+      cluster.crash(cluster.leader());
+      cluster.heal();
+    }
+    cluster.letPass(ofSeconds(10));
+    assertHasNoDate(alarms);
+    long index = indexOf(alarms.tryToWrite(PING, true));
+    cluster.letPass(Duration.ofMinutes(2));
+    assertThat(indexOf(alarms.tryToWrite(PING, true))).isEqualTo(index + 1);
+
+    shiftAll(ofSeconds(90));
+    cluster.letPass(ofSeconds(2));
+
+    assertThat(now()).isBetween(before + 2 * MINUTE, before + 3 * MINUTE);
+  }
+
+  @Test
+  void dateStepsBackOnceASecondVoterConfirmsTheClock() {
+    cluster = SimulatedCluster.of(1).withSpares(1);
+    alarms = cluster.serve(ServiceUnderTest.of(Alarms.SERVICE));
+    cluster.settle();
+    NodeId first = cluster.leader();
+    cluster.shiftWallClock(first, ofDays(1));
+    cluster.letPass(ofSeconds(2));
+    cluster.shiftWallClock(first, ofDays(-1));
+    cluster.letPass(ofSeconds(2));
+    assertHasNoDate(alarms);
+
+    NodeId second = cluster.nodes().getLast();
+    cluster.join(second);
+    cluster.change(new MemberChange.AddVoter(second, cluster.address(second)));
+    cluster.letPass(ofSeconds(5));
+
+    assertThat(now()).isBetween(START, START + 2 * MINUTE);
+  }
+
+  @Test
+  void clocksThatAreEachWithinASecondOfTheMedianAgreeWithoutIt() {
+    start(3, StorageLayout.GROUP_DIRECTORY);
+    cluster.shiftWallClock(cluster.followers().getFirst(), Duration.ofMillis(950));
+    cluster.shiftWallClock(cluster.followers().getLast(), Duration.ofMillis(-950));
+
+    cluster.crash(cluster.leader());
+    cluster.letPass(ofSeconds(10));
+
+    assertThat(now()).isBetween(START, START + MINUTE);
+  }
+
+  @Test
+  void replacedMemberLeadsWithoutAnActivation() {
+    cluster = SimulatedCluster.of(1).withSpares(1);
+    alarms = cluster.serve(ServiceUnderTest.of(Alarms.SERVICE));
+    cluster.settle();
+    NodeId spare = cluster.nodes().getLast();
+    cluster.join(spare);
+
+    cluster.change(new MemberChange.Replace(cluster.leader(), spare, cluster.address(spare)));
+    cluster.letPass(ofSeconds(10));
+
+    assertThat(cluster.leader()).isEqualTo(spare);
+    assertThat(now()).isBetween(START, START + 2 * MINUTE);
   }
 
   @ParameterizedTest
@@ -186,6 +258,11 @@ class WrongClocksTest {
       assertThat(refusalOf(caller.tryToWrite(forged))).contains("built-in command");
     }
     assertThat(now()).isBetween(START, START + MINUTE);
+  }
+
+  private static void assertHasNoDate(SimulatedService<Command, Reply> caller) {
+    assertThat(((Outcome.NotCommitted<?>) caller.tryToWrite(NOW, true)).refusal())
+        .isInstanceOf(Refusal.Unconfirmed.class);
   }
 
   private static long indexOf(Outcome<?> outcome) {

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /// A command that the leader's own code proposes, and that every `RocksService` applies without a
 /// handler. It is an ordinary typed command with a reserved name, whose request is the kind's code
-/// in one byte and then the payload. Its reply is that of a tick.
+/// in one byte and then the payload. Its reply is that of a tick or, from feature level 5, a
+/// rejection.
 ///
 /// A replica trusts its content, so a node refuses it from every caller, even from its own process.
 /// Only a [Proposer] can append it.
@@ -23,7 +24,10 @@ public record BuiltInCommand(Kind kind, Payload payload) {
     /// Sets the group's date (protocol.md rule 46).
     DATE_CORRECTION(1),
     /// Reports the result or the failure of one attempt of a call to another system.
-    CALL_OUTCOME(2);
+    CALL_OUTCOME(2),
+    /// Stores the bootstrap ID under which the state may act, from feature level 5 (protocol.md
+    /// rule 47).
+    ACTIVATION(3);
 
     private final byte code;
 

@@ -63,8 +63,10 @@ public final class FailureTracker {
     TICK,
     /// Keeping this host's wall clock close to those of a majority of the voters.
     CLOCK,
-    /// Finding a majority of the voters whose wall clocks agree.
+    /// Finding a majority of the voters whose wall clocks agree, or a sole voter's right clock.
     DATE,
+    /// Acting on other systems, for which a restored group needs an operator's consent.
+    ACTIVATION,
     /// Loading the transport's renewed certificates.
     CERTIFICATE_RELOAD,
     /// Using the database's tables, which do not match the service's declaration.

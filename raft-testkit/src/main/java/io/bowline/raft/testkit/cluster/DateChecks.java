@@ -47,7 +47,10 @@ public final class DateChecks {
     Long candidacy = candidacies.get(cluster.referenceLog().clock().term());
     boolean isHealed = requestedAt - CONVERGENCE_NANOS >= clocks.healedAt();
     GroupDate date = cluster.referenceLog().clock().date();
-    if (date == null) {
+    GroupDate suspended = cluster.referenceLog().clock().suspendedDate();
+    if (suspended != null && clocks.hadWrongClock() && hadSoleVoter()) {
+      clocks.catchUpWith(suspended.millisAt(cluster.referenceLog().lastTime()));
+    } else if (date == null) {
       // An older version of the service may use no dates.
       if (cluster.service().upgradeChecks() == null) {
         require(!isHealed, "DATE_AGREES", index, "no date");
@@ -87,7 +90,7 @@ public final class DateChecks {
         .reduce(0, Math::max);
   }
 
-  /// A sole voter trusts its clock, even a wrong one.
+  /// A sole voter follows a wrong clock, unless it is far behind the stored date.
   private boolean hadSoleVoter() {
     return cluster.protocol().members().history().stream()
         .anyMatch(one -> ReferenceQuorum.incoming(one.membership()).size() == 1);

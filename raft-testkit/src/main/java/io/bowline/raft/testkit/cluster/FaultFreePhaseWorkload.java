@@ -196,8 +196,9 @@ final class FaultFreePhaseWorkload<C, R> {
       RaftSession<C, R> in, long sequence, CompletableFuture<Outcome<R>> asked) {
     return asked.whenComplete((outcome, _) -> {
       boolean isRejected =
-          outcome instanceof Outcome.NotCommitted<R>(Refusal.Invalid invalid, _)
-              && invalid.kind() != Refusal.Invalid.Kind.REFUSED;
+          outcome instanceof Outcome.NotCommitted<R>(Refusal.Unconfirmed _, _)
+              || (outcome instanceof Outcome.NotCommitted<R>(Refusal.Invalid invalid, _)
+                  && invalid.kind() != Refusal.Invalid.Kind.REFUSED);
       if (!(outcome instanceof Outcome.Committed) && !isRejected) {
         in.forget(sequence);
       }

@@ -96,6 +96,15 @@ public final class WallClocks {
     healedAt = simulation.now();
   }
 
+  /// After [#heal], moves the true date up to a date that a sole voter has taken from its wrong
+  /// clock. That voter would otherwise wait for an operator, and the run could not end.
+  void catchUpWith(long dateMillis) {
+    long aheadMillis = dateMillis - trueMillisAt(simulation.now());
+    if (healedAt != Long.MAX_VALUE && aheadMillis > 0) {
+      stepAll(aheadMillis);
+    }
+  }
+
   /// Returns the simulated time of [#heal], or the highest value before it.
   long healedAt() {
     return healedAt;

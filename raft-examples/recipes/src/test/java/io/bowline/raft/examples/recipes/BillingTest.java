@@ -235,7 +235,7 @@ class BillingTest {
           new Restoration.Wish(
               ClusterId.of("shop"), group, host.node(), host.address(), GroupSettings.defaults()),
           new SecureRandom());
-      awaitPaid(
+      var restored =
           host.group(group, Billing.SERVICE)
               .performing(
                   Billing.charger((key, customer, cents) -> {
@@ -243,7 +243,11 @@ class BillingTest {
                     return gateway.charge(key, customer, cents);
                   }))
               .directory(directory)
-              .resume());
+              .resume();
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> restored.admin().activate(Instant.now()).get().hasReply());
+      awaitPaid(restored);
     }
 
     assertThat(isRepeated).isTrue();

@@ -322,6 +322,9 @@ public final class DisasterCommand {
           .recovery(spec)
           .apply(plan, NodeId.of(node), isDryRun)
           .forEach(EscapingPrinter::println);
+      if (!isDryRun) {
+        System.out.println(RestoreCommand.ACTIVATION + " --all.");
+      }
       System.out.println(
           isDryRun
               ? "The checks have passed. Nothing was changed."

@@ -54,15 +54,21 @@ public final class RestoreCommand implements Callable<Integer> {
   private static final int REFUSED = 1;
   private static final int FAILED = 2;
 
+  static final String ACTIVATION =
+      "From feature level 5, calls and dates wait until you have checked the data and run bowline"
+          + " admin activate";
+
   private static final String AFTER_BACKUP =
       "move this group's old databases aside; start this node, and the others without their old"
           + " replicas of this group (see docs/operations/recover.md). Without autopilot, use"
-          + " resume here and join on the others, and add them to the group";
+          + " resume here and join on the others, and add them to the group. "
+          + ACTIVATION;
 
   private static final String AFTER_UNDO =
       "for a copy, start only this node, with resume(), and leave the live group unchanged. For a"
           + " rewind, move this group's old databases aside, start this node, and then start the"
-          + " others without their old replicas of this group (see docs/operations/undo.md)";
+          + " others without their old replicas of this group (see docs/operations/undo.md). "
+          + ACTIVATION;
 
   private final FileDisk disk = new FileDisk();
 

@@ -32,6 +32,7 @@ import io.grpc.Status;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -253,6 +254,12 @@ public final class AdminService {
               stream.onEnd(() -> call.cancel(false));
               yield call.thenApply(AdminCodec::toProto);
             }
+            case ACTIVATE ->
+                (request.getActivate().getAcceptClock()
+                        ? admin.activateAcceptingClock()
+                        : admin.activate(
+                            Instant.ofEpochMilli(request.getActivate().getClockMillis())))
+                    .thenApply(AdminCodec::toActivationOutcome);
             case SNAPSHOT -> admin.snapshot().thenApply(AdminCodec::toProto);
             case BACKUP -> request.getBackupConfirmed() ? confirmAndBackUp(admin) : backUp(admin);
             case RESUME_BACKUP ->

@@ -61,7 +61,8 @@ public final class RestoreRunner {
           "group '"
               + group
               + "' was restored with this node as its only member: start the other nodes "
-              + "with join, then add them");
+              + "with join, then add them. If the service has calls or dates, check the data, and"
+              + " run bowline admin activate");
     } catch (Exception | Error e) {
       return AdminCodec.refused("NOT_RESTORED", NetworkInputChecks.sanitize(e));
     } finally {

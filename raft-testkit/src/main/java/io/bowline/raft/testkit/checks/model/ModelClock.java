@@ -29,7 +29,7 @@ public final class ModelClock {
   public static boolean hides(@Nullable Object command, @Nullable Object reply) {
     return (command instanceof Command typed && typed.isBuiltIn())
         || (reply instanceof Reply answer
-            && answer.rejection().filter(GroupDate.NOT_AGREED::equals).isPresent());
+            && answer.rejection().filter(GroupDate::isUnknown).isPresent());
   }
 
   /// Moves to the next command.
@@ -51,6 +51,11 @@ public final class ModelClock {
   /// Returns null if the current command has no date.
   public @Nullable GroupDate date() {
     return corrected != null && corrected.term() == term ? corrected : null;
+  }
+
+  /// Returns the stored date if a sole voter's clock has suspended it, and otherwise null.
+  public @Nullable GroupDate suspendedDate() {
+    return corrected != null && corrected.isSuspended() ? corrected : null;
   }
 
   /// Whether the model follows a date that is unknown now, so that it cannot predict a query.
