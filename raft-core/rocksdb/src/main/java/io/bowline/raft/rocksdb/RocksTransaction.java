@@ -1,5 +1,6 @@
 package io.bowline.raft.rocksdb;
 
+import io.bowline.raft.runtime.date.Activation;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Rejection;
@@ -290,14 +291,18 @@ public final class RocksTransaction extends RocksView {
   /// The date stands still while it is up to a minute ahead of those clocks, and steps back if it
   /// is further ahead. Measure durations with [#timeNanos].
   ///
-  /// @throws Rejection below feature level 4, or if no majority of the clocks has agreed since the
-  ///   last election
+  /// @throws Rejection if the group has no date: it is below feature level 4, it waits for its
+  ///   activation, no majority of the clocks has agreed since the last election, or a sole voter's
+  ///   clock is behind the stored date. The caller then gets `Refusal.Unconfirmed`
   @Override
   public Instant now() {
     requireDateLevel();
     GroupDate date = dateIn(term());
     if (date == null) {
-      throw new Rejection(GroupDate.NOT_AGREED);
+      throw new Rejection(
+          batch.featureLevel() < Activation.FEATURE_LEVEL
+              ? GroupDate.NOT_AGREED
+              : GroupDate.UNKNOWN);
     }
     return Instant.ofEpochMilli(date.millisAt(timeNanos()));
   }
@@ -310,11 +315,6 @@ public final class RocksTransaction extends RocksView {
     if (!hasBuiltInCommands()) {
       throw new Rejection(GroupDate.LEVEL_TOO_LOW);
     }
-  }
-
-  void correctDate(BuiltInCommand correction) {
-    put(DATE, "", GroupDate.after(storedDate(), correction, term(), timeNanos()));
-    keepChanges();
   }
 
   /// Returns the group's [level][CommittedBatch#applicationLevel] at the command.

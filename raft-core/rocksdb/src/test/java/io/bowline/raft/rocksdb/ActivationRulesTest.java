@@ -104,6 +104,20 @@ class ActivationRulesTest {
   }
 
   @Test
+  void reasonForAMissingDateNamesTheActivationOnlyFromLevelFive() throws Exception {
+    assertThat(applyAtFeatureLevel(state, 4, Alarms.NOW.command(true)).rejection())
+        .contains(
+            "the date is unknown, because no majority of the voters' clocks has agreed since the"
+                + " last election. Run bowline doctor, and check that the service calls"
+                + " usingDates()");
+    assertThat(now().rejection())
+        .contains(
+            "the date is unknown, because the group waits for bowline admin activate, or its clocks"
+                + " are in doubt. Run bowline doctor, and check that the service calls"
+                + " usingDates()");
+  }
+
+  @Test
   void onlyTheLibrarysOwnReasonsAreTemporary() {
     for (String reason :
         List.of(GroupDate.NOT_AGREED, GroupDate.UNKNOWN, GroupDate.LEVEL_TOO_LOW)) {
