@@ -1,6 +1,5 @@
 package io.bowline.raft.rocksdb;
 
-import io.bowline.raft.runtime.date.Activation;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Rejection;

@@ -1,10 +1,10 @@
 package io.bowline.raft.runtime.date;
 
-import java.util.List;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.runtime.exec.BuiltInCommand;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /// The built-in command that stores the bootstrap ID under which a state may act (protocol.md rule
 /// 47). Every replica applies it, so its bytes, rules and texts must never change.

@@ -453,7 +453,7 @@ class RunbookPagesTest {
 
   /// Checks that every replica has the rows up to `lastKept`, and then one new row.
   private void startNewGroupsAndCheckRows(int lastKept) throws Exception {
-    List<String> blocks = step("Start the new group", 3);
+    List<String> blocks = step("Start the new group", 4);
     runOn(NODES, blocks.get(0));
     for (String group : cluster.groups()) {
       cluster.write(group, lastKept + 1, lastKept + 1);
@@ -465,6 +465,7 @@ class RunbookPagesTest {
           .hasSameSizeAs(NODES);
     }
     await().atMost(TIMEOUT).untilAsserted(() -> on("n1").run(blocks.get(2)));
+    assertThat(on("n1").run(blocks.get(3))).contains("may still wait: 0");
     cluster.close();
     for (String group : cluster.groups()) {
       List<String> expected =
