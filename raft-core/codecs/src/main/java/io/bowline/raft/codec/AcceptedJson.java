@@ -139,7 +139,7 @@ final class AcceptedJson {
           entry("JsonEnumDefaultValue", ""),
           entry("JsonFormat", "locale pattern timezone shape=ARRAY shape=NUMBER shape=STRING"),
           entry("JsonGetter", "value"),
-          entry("JsonIgnoreProperties", "allowGetters ignoreUnknown value"),
+          entry("JsonIgnoreProperties", "allowGetters value"),
           entry("JsonInclude", "value=NON_ABSENT value=NON_NULL value=USE_DEFAULTS"),
           entry("JsonKey", ""),
           entry("JsonNaming", "value"),

@@ -18,20 +18,24 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.util.ByteBufferBackedInputStream;
 import com.fasterxml.jackson.databind.util.ClassUtil;
 import io.bowline.raft.StateSnapshot;
+import io.bowline.raft.codec.JsonTypeChecker.WriteChecks;
+import io.bowline.raft.logging.CauseChain;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.threads.HeapReserve;
 import io.bowline.raft.threads.QueryHeapGuard;
+import io.bowline.raft.validation.LossyWrites;
 import io.bowline.raft.validation.NewRequests;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// Encodes commands, replies, table values and snapshots as JSON. Requires
-/// `com.fasterxml.jackson.core:jackson-databind` 2.21 or a later 2.x. Thread-safe.
+/// `com.fasterxml.jackson.core:jackson-databind` 2.21.2 or a later 2.x. Thread-safe.
 ///
 /// ```java
 /// Codec<Deposit> commands = JacksonCodec.stable(Deposit.class);
@@ -48,6 +52,10 @@ import org.jspecify.annotations.Nullable;
 /// that a static initializer creates, some checks wait until a group opens in this JVM, and then
 /// fail every such attempt. While a command is being applied, the refusal is an [Error], which
 /// halts the node.
+///
+/// Such a checked codec also decodes each row that a transaction writes, and compares it with the
+/// original. From feature level 5, a difference rejects the command; see
+/// docs/guide/codecs.md#a-row-reads-back-equal.
 ///
 /// Validate a command in its constructor. The leader decodes each command before proposing it, so
 /// an invalid one is then refused and never reaches the state machine.
@@ -73,16 +81,21 @@ public final class JacksonCodec<T> implements Codec<T> {
                 .build());
     if (DEFAULT_MAPPER.version().getMinorVersion() < 21) {
       throw new IllegalStateException(
-          "JacksonCodec needs jackson-databind 2.21 or a later 2.x, but found "
+          "JacksonCodec needs jackson-databind 2.21.2 or a later 2.x, but found "
               + DEFAULT_MAPPER.version());
     }
     JsonBufferPool.install(DEFAULT_MAPPER.getFactory());
     try {
       // SurrogateUnescaper relies on this. Fail now, because a failing row halts every replica.
       DEFAULT_MAPPER.readTree("{\"\uD83D\":\"\uDE00\"}");
+      // Before 2.21.2, jackson-core cannot read an emoji that it has written in a key.
+      DEFAULT_MAPPER.readTree(DEFAULT_MAPPER.writeValueAsBytes(Map.of("\uD83D\uDE00", 0)));
     } catch (IOException e) {
       throw new IllegalStateException(
-          "Jackson " + DEFAULT_MAPPER.version() + " cannot read every stored value: use 2.23", e);
+          "jackson-core "
+              + DEFAULT_MAPPER.getFactory().version()
+              + " cannot read every stored value: use 2.21.2 or a later 2.x, such as 2.23",
+          e);
     }
   }
 
@@ -123,7 +136,7 @@ public final class JacksonCodec<T> implements Codec<T> {
   private final boolean decodesCharacters;
 
   /// Null if the codec is unchecked, and until the first write outside a static initializer.
-  private volatile @Nullable ValueCheck valueCheck;
+  private volatile @Nullable WriteChecks writeChecks;
 
   /// Created on first use, because most codecs never see a snapshot. A race only repeats work.
   private volatile @Nullable ObjectMapper snapshotMapper;
@@ -340,15 +353,36 @@ public final class JacksonCodec<T> implements Codec<T> {
   @Override
   public byte[] encode(T value) {
     byte[] json = write(value);
-    ValueCheck check = valueCheck;
-    if (check == null && typeCheck != null) {
-      check = typeCheck.valueCheck();
-      valueCheck = check;
-    }
-    if (check != null) {
-      check.check(value);
+    WriteChecks checks = writeChecks();
+    if (checks != null) {
+      checks.values().check(value);
+      LossyWrites.offerReadBack(isTest ->
+          new RowComparison(checks.layouts())
+              .changedField(value, decodeRow(json), reader.getValueType().getRawClass(), isTest));
     }
     return json;
+  }
+
+  private @Nullable WriteChecks writeChecks() {
+    WriteChecks checks = writeChecks;
+    if (checks == null && typeCheck != null) {
+      checks = typeCheck.writeChecks();
+      writeChecks = checks;
+    }
+    return checks;
+  }
+
+  /// Decodes as a table does. The first attempt can fail on only some replicas, because of
+  /// Jackson's version or its table of names, so only the second one's failure counts.
+  private T decodeRow(byte[] json) {
+    try {
+      return decode(ByteBuffer.wrap(json));
+    } catch (RuntimeException e) {
+      if (CauseChain.contains(e, Error.class)) {
+        throw e;
+      }
+      return decodeWith(lenientReader(), ByteBuffer.wrap(json));
+    }
   }
 
   private byte[] write(T value) {
@@ -429,12 +463,14 @@ public final class JacksonCodec<T> implements Codec<T> {
   /// keep their iteration order.
   ///
   /// The snapshot is read back. If it is unreadable, or differs from the state in contents or
-  /// order, `writeTo` throws an [IOException], and the node keeps its log. An unchecked codec does
-  /// not compare. Fields that are `transient` or ignored by a Jackson annotation are never
-  /// compared.
+  /// order, `writeTo` throws an [IOException], and the node keeps its log. It also throws if a map
+  /// or set would no longer sort or evict, or if a mutable object would be restored as two. An
+  /// unchecked codec does not compare. Fields that are `transient` or ignored by a Jackson
+  /// annotation are never compared.
   ///
   /// The check needs memory for the JSON and for another copy of the state. If the heap is too
-  /// small for that, the snapshot is accepted with a warning.
+  /// small for that, only the values that [#encode] refuses fail the snapshot. Any other is
+  /// accepted with a warning.
   ///
   /// @param state the live state, or a copy if the snapshot is declared
   ///   [isolated][StateSnapshot#isolated]
@@ -445,7 +481,15 @@ public final class JacksonCodec<T> implements Codec<T> {
             writerFor(snapshotMapper(), reader.getValueType())
                 .without(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS)
                 .writeValue(out, state),
-        (json, reserve) -> difference(state, json, reserve));
+        (json, reserve) -> difference(state, json, reserve),
+        () -> checkValues(state));
+  }
+
+  private void checkValues(T state) {
+    WriteChecks checks = writeChecks();
+    if (checks != null) {
+      LossyWrites.failing().run(() -> checks.values().check(state));
+    }
   }
 
   private @Nullable String difference(T written, InputStream json, HeapReserve reserve)

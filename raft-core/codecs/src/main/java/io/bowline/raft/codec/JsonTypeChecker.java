@@ -34,6 +34,7 @@ import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
 import com.fasterxml.jackson.databind.type.ResolvedRecursiveType;
 import com.fasterxml.jackson.databind.util.ClassUtil;
 import io.bowline.raft.StateMachine;
+import io.bowline.raft.codec.RowComparison.Layout;
 import io.bowline.raft.validation.DeferredChecks;
 import java.io.IOException;
 import java.lang.annotation.Annotation;
@@ -71,10 +72,15 @@ import org.jspecify.annotations.Nullable;
 /// Refuses a type unless its values are known to read back unchanged. It follows the declared types
 /// of the application's properties, their elements and their subtypes. Every other type, and every
 /// annotation of Jackson, must be in [AcceptedJson]. The application's own serializers,
-/// deserializers and constructors are trusted.
+/// deserializers and constructors are trusted here, because only [RowComparison] can see what they
+/// do to a value.
 ///
 /// Some accepted types have values that would still change. Each step of the search therefore
 /// returns the [ValueCheck] that finds those in its part of a value.
+///
+/// **Two results are stored formats.** The texts of the value checks, with the names in them, are
+/// the reasons of rejections below feature level 5. The classes that get a [Layout] decide
+/// rejections from that level on.
 ///
 /// In a static initializer, the check skips the fields of subtypes, initial values and decoding,
 /// because checking those initializes the application's classes. The whole check then becomes one
@@ -101,7 +107,10 @@ final class JsonTypeChecker {
           "OffsetDateTime");
 
   /// Has entries only for the types that the program's source passes to a codec.
-  private static final Map<Check, ValueCheck> PASSED = new ConcurrentHashMap<>();
+  private static final Map<Check, WriteChecks> PASSED = new ConcurrentHashMap<>();
+
+  /// What each write of a type needs: the check of its values, and the layouts of its classes.
+  record WriteChecks(ValueCheck values, Map<Class<?>, Layout> layouts) {}
 
   /// The whole check of one type.
   ///
@@ -130,11 +139,11 @@ final class JsonTypeChecker {
 
     /// Returns null in a static initializer. Never refuses the type, because a command may be the
     /// first to use a constant whose check is still deferred.
-    @Nullable ValueCheck valueCheck() {
-      ValueCheck known = PASSED.get(this);
+    @Nullable WriteChecks writeChecks() {
+      WriteChecks known = PASSED.get(this);
       return known != null || DeferredChecks.isInStaticInitializer()
           ? known
-          : new JsonTypeChecker(this, true).check(type, null);
+          : new JsonTypeChecker(this, true).checkRoot();
     }
   }
 
@@ -143,6 +152,7 @@ final class JsonTypeChecker {
   private final SerializationConfig config;
   private final boolean mayInitializeClasses;
   private final Map<JavaType, ValueCheck> visited = new HashMap<>();
+  private final Map<Class<?>, Layout> layouts = new HashMap<>();
   private final Set<String> problems = new LinkedHashSet<>();
 
   private JsonTypeChecker(Check subject, boolean mayInitializeClasses) {
@@ -152,15 +162,19 @@ final class JsonTypeChecker {
     this.mayInitializeClasses = mayInitializeClasses;
   }
 
-  private ValueCheck checkOrThrow() {
-    ValueCheck values = check(subject.type(), null);
+  private WriteChecks checkRoot() {
+    return new WriteChecks(check(subject.type(), null), layouts);
+  }
+
+  private WriteChecks checkOrThrow() {
+    WriteChecks checks = checkRoot();
     // At the top level, Jackson writes a subtype without its type arguments.
     if (typeInfo(subject.type(), null) != null && hasArgumentWithTypeId(subject.type())) {
       refuse(
           null, "would be written without the type IDs of its type arguments. Wrap it in a record");
     }
     if (problems.isEmpty()) {
-      return values;
+      return checks;
     }
     String message =
         "JacksonCodec cannot store %s faithfully:\n- %s\nThese remedies can change the bytes. If rows, replies or snapshots of this type exist, take the steps in docs/guide/codecs.md#refused-types"
@@ -428,6 +442,10 @@ final class JsonTypeChecker {
           "has keys that cannot be sorted, because %s is not Comparable. Use strings or numbers as keys",
           raw.getName());
     }
+    if (!isTrusted && !AcceptedJson.isKey(raw) && !AcceptedJson.isBuiltIn(raw)) {
+      // If the class is also stored as a value, that layout applies.
+      layouts.computeIfAbsent(raw, _ -> requireOpen(Layout.ofValue(raw, null)));
+    }
     // Jackson sorts a map by copying it into a TreeMap.
     boolean mayMerge =
         raw == BigDecimal.class
@@ -469,6 +487,7 @@ final class JsonTypeChecker {
     if (ImplicitAnnotations.hasOwnWriter(bean.getClassInfo())
         || type.isTypeOrSubTypeOf(JsonSerializable.class)) {
       checkDecodable(type, field, List.of());
+      layouts.put(type.getRawClass(), Layout.empty());
       return NONE;
     }
     checkAnnotations(type, field);
@@ -488,6 +507,7 @@ final class JsonTypeChecker {
     ValueCheck subtypes = info == null ? NONE : checkSubtypes(type, info, field);
     if (accessor != null) {
       accessor.fixAccess(true);
+      layouts.put(type.getRawClass(), requireOpen(Layout.ofValue(type.getRawClass(), accessor)));
       ValueCheck isPresent =
           report(field, "has a @JsonValue of null, and would read back as null", Objects::isNull);
       return subtypes.and(
@@ -501,6 +521,7 @@ final class JsonTypeChecker {
             type,
             () -> {
               checkFieldsAreStored(bean, properties);
+              layouts.put(type.getRawClass(), requireOpen(Layout.ofFields(type.getRawClass())));
               return properties.stream()
                   .map(it -> checkProperty(type, it, field))
                   .reduce(NONE, ValueCheck::and);
@@ -520,6 +541,16 @@ final class JsonTypeChecker {
         annotation(field, JsonDeserialize.class) == null
             ? ValueCheck.refusing(isSubclass, nameOf(field) + " " + problem)
             : report(field, problem, isSubclass));
+  }
+
+  /// A replica that skipped a hidden field would store a row that the others reject.
+  private Layout requireOpen(Layout layout) {
+    for (String field : layout.hiddenFields) {
+      problems.add(
+          field
+              + " is hidden by its module. Open its package to com.fasterxml.jackson.databind, which keeps the bytes");
+    }
+    return layout;
   }
 
   private interface Visit {

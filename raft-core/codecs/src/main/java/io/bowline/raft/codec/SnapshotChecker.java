@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 /// Reads the snapshots of one codec back while they are written.
 ///
 /// Bytes that are unreadable, or differ from the state, fail the snapshot. If the heap is too small
-/// for the check, the snapshot is accepted with a warning: a failure would repeat on every replica
-/// and for every later snapshot. Thread-safe.
+/// for the check, only a cheaper one runs, and a snapshot that passes it is accepted with a
+/// warning: a failure would repeat on every replica and for every later snapshot. Thread-safe.
 final class SnapshotChecker {
   private static final GuardedLogger LOG = GuardedLogger.of(SnapshotChecker.class);
 
@@ -38,18 +38,33 @@ final class SnapshotChecker {
 
   /// Returns a snapshot that writes `content` and then checks it.
   StateSnapshot checking(StateSnapshot content, Check check) {
+    return checking(content, check, () -> {});
+  }
+
+  /// @param fallback runs if the heap is too small for `check`, and throws to fail the snapshot
+  StateSnapshot checking(StateSnapshot content, Check check, Runnable fallback) {
     return out -> {
       RecordingStream bytes = new RecordingStream(out, maxBytes);
       content.writeTo(bytes);
-      if (bytes.size <= bytes.limit) {
-        verify(bytes, check);
-      } else {
+      if (bytes.size > bytes.limit || !verify(bytes, check)) {
+        runFallback(fallback);
         warnOfSmallHeap();
       }
     };
   }
 
-  private void verify(RecordingStream bytes, Check check) throws IOException {
+  private static void runFallback(Runnable fallback) throws IOException {
+    try {
+      fallback.run();
+    } catch (RuntimeException | OutOfMemoryError e) {
+      if (!isOutOfMemory(e)) {
+        throw new IOException("the snapshot would not restore the state: " + e.getMessage(), e);
+      }
+    }
+  }
+
+  /// Returns false if the heap is too small.
+  private boolean verify(RecordingStream bytes, Check check) throws IOException {
     String difference;
     try {
       bytes.reserve.require();
@@ -60,13 +75,13 @@ final class SnapshotChecker {
       }
       bytes.chunks.clear();
       maxBytes = Math.max(ALWAYS_CHECKED_BYTES, bytes.size / 2);
-      warnOfSmallHeap();
-      return;
+      return false;
     }
     if (difference != null) {
       throw new IOException(difference);
     }
     SnapshotCheckReport.record(null);
+    return true;
   }
 
   private void warnOfSmallHeap() {

@@ -21,10 +21,13 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -45,6 +48,10 @@ import org.jspecify.annotations.Nullable;
 /// - Arrays, collections and maps are compared by element, and by order if they define one.
 /// - Records and beans are compared by field, including private fields.
 /// - Other values are compared by `equals`, or by their JSON if they do not define it.
+///
+/// Equal contents can still react differently to the next command. A collection that would no
+/// longer sort or evict is therefore a difference, as is a mutable object that would be restored as
+/// two.
 ///
 /// A difference names positions and types but no values, because it is logged. An instance serves
 /// one comparison on one thread.
@@ -88,6 +95,12 @@ final class StateComparison {
     if (written instanceof PriorityQueue && restored instanceof Deque) {
       return " loses its order of priority. Declare it as a PriorityQueue";
     }
+    if (isSorted(written) && !isSorted(restored)) {
+      return " is sorted, but would not stay so. Declare its sorted type, or pass a LinkedHashMap, LinkedHashSet or List copy and sort it in restore. Both keep the bytes";
+    }
+    if (written instanceof LinkedHashMap && losesEviction(written, restored)) {
+      return " would lose its access order, or the eviction of its subclass. Pass a plain LinkedHashMap copy, which keeps the bytes, and fill your own map in restore";
+    }
     if (written instanceof Map<?, ?> map && restored instanceof Map<?, ?> copy) {
       return compareElements(map.entrySet(), copy.entrySet());
     }
@@ -123,6 +136,28 @@ final class StateComparison {
             && written.asText().equals(restored.asText()));
   }
 
+  private static boolean isSorted(Object value) {
+    return comparatorType(value) != null || value instanceof EnumMap || value instanceof EnumSet;
+  }
+
+  private static boolean losesEviction(Object written, Object restored) {
+    if (written.getClass() != LinkedHashMap.class) {
+      return written.getClass() != restored.getClass();
+    }
+    return hasAccessOrder(written)
+        && !(restored instanceof LinkedHashMap && hasAccessOrder(restored));
+  }
+
+  /// No method returns this setting, but a clone keeps it.
+  @SuppressWarnings("unchecked") // The clone is emptied first.
+  private static boolean hasAccessOrder(Object map) {
+    var probe = (LinkedHashMap<Integer, Integer>) ((LinkedHashMap<?, ?>) map).clone();
+    probe.clear();
+    List.of(0, 1, 0).forEach(key -> probe.put(key, key));
+    return probe.firstEntry().getKey() == 1;
+  }
+
+  /// [RowComparison] and [JsonTypeChecker] decide rejections by this, so it must never change.
   static boolean hasComparator(@Nullable Object value) {
     Class<?> type = value == null ? null : comparatorType(value);
     return type != null && type != Comparator.naturalOrder().getClass();
@@ -205,9 +240,15 @@ final class StateComparison {
   private @Nullable String compareInstances(Object written, Object restored) {
     Strategy strategy = strategies.computeIfAbsent(written.getClass(), this::strategyFor);
     if (strategy.fields() != null) {
-      return visited.put(written, restored) == restored
-          ? null
-          : compareFields(strategy.fields(), written, restored);
+      Object earlier = visited.put(written, restored);
+      if (earlier == restored) {
+        return null;
+      }
+      if (earlier != null
+          && !strategy.fields().stream().allMatch(it -> Modifier.isFinal(it.getModifiers()))) {
+        return " is mutable and also stored elsewhere, so it would be restored as two objects. Pass a separate copy for each place, which keeps the bytes, and join them in restore";
+      }
+      return compareFields(strategy.fields(), written, restored);
     }
     if (strategy.definesEquals()) {
       return Objects.deepEquals(written, restored) ? null : changedValue();
@@ -246,7 +287,7 @@ final class StateComparison {
     return new Strategy(byField ? stateFields(type) : null, definesEquals);
   }
 
-  private static boolean definesEquals(Class<?> type) {
+  static boolean definesEquals(Class<?> type) {
     try {
       return type.getMethod("equals", Object.class).getDeclaringClass() != Object.class;
     } catch (NoSuchMethodException e) {
@@ -283,6 +324,7 @@ final class StateComparison {
     return fields;
   }
 
+  /// [RowComparison] decides rejections by this, so it must never change.
   static boolean isState(Field field) {
     return (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0
         && !field.isSynthetic();

@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 /// comparator. [JsonTypeChecker] composes one from the declared types, which Jackson's serializers
 /// no longer know. Most types need none, and get [#NONE].
 ///
+/// The text of a problem is a stored format, because it is the reason of a rejection below feature
+/// level 5.
+///
 /// A check runs after the value has been encoded, so the value has no cycle. Thread-safe.
 @FunctionalInterface
 @SuppressWarnings("ReferenceEquality") // NONE is recognized by its identity.

@@ -103,6 +103,17 @@ class CodecsTest {
     }
   }
 
+  /// CI also runs this on the oldest Jackson, whose members must decode what the newest accepts.
+  @Test
+  void requestWithAnEmojiInAKeyDecodes() {
+    JacksonCodec<Map<String, Long>> codec = JacksonCodec.of(new TypeReference<>() {});
+
+    for (String key : List.of("\uD83D\uDC4D", "\\uD83D\\uDC4D")) {
+      byte[] json = ("{\"" + key + "\":1}").getBytes(UTF_8);
+      assertThat(codec.decode(ByteBuffer.wrap(json))).containsOnlyKeys("\uD83D\uDC4D");
+    }
+  }
+
   /// Returns keys that differ only in the order of their four-byte groups after the third. Jackson
   /// gives them the same hash with every seed, if [#keysCollide].
   static Map<String, Long> collidingKeys() {

@@ -36,7 +36,9 @@ import java.util.SequencedCollection;
 import java.util.SequencedMap;
 import java.util.SortedMap;
 import java.util.SortedSet;
+import java.util.concurrent.Callable;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import java.util.spi.ToolProvider;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -47,11 +49,18 @@ import net.jqwik.api.Tag;
 /// fail at its write, or read back equal as a request, a row and a snapshot. So that the codec
 /// cannot pass by refusing everything, it may refuse only what the generator marked as doubtful.
 ///
+/// A row's read-back must reject exactly the values that the generated code says it changes. That
+/// expectation does not involve Jackson, so a run on each version shows that their verdicts agree.
+///
 /// For a long run, set `-Dbowline.types` and `-Dbowline.properties.seed`.
 @Tag("slow")
 class GeneratedTypesProperties {
   private static final int TYPES = Integer.getInteger("bowline.types", 300);
   private static final int VALUES_PER_TYPE = 16;
+
+  private static final Pattern ESCAPED_PAIR = Pattern.compile("\\\\uD[89AB]..\\\\uD[C-F]..");
+
+  private int changedValues;
 
   @Example
   void typeIsRefusedOrReadsBackEqual() throws Exception {
@@ -76,6 +85,7 @@ class GeneratedTypesProperties {
         refused += check(samples.get(i), compiled) ? 0 : 1;
       }
       assertThat(refused).isBetween(TYPES / 10, TYPES / 2);
+      assertThat(changedValues).isGreaterThan(TYPES / 10);
     } finally {
       MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
     }
@@ -83,7 +93,7 @@ class GeneratedTypesProperties {
 
   /// Returns whether `stable` accepts the type, and checks each codec that does.
   @SuppressWarnings("unchecked") // The source pairs the type with its values.
-  private static boolean check(TypeGenerator.Sample sample, Class<?> compiled) throws Exception {
+  private boolean check(TypeGenerator.Sample sample, Class<?> compiled) throws Exception {
     var type = (TypeReference<Object>) compiled.getField("TYPE").get(null);
     List<String> problems = problems(() -> JacksonCodec.stable(type));
     if (!problems.isEmpty()) {
@@ -111,11 +121,12 @@ class GeneratedTypesProperties {
     return JsonTypeCheckerTest.problems(() -> codec.get().checkType());
   }
 
-  private static void assertReadsBack(
+  private void assertReadsBack(
       JacksonCodec<Object> codec, boolean isStable, Object value, boolean mayFail)
       throws Exception {
+    boolean isChanged = isChanged(value);
     ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
-    if (succeeds(mayFail, () -> codec.snapshotOf(value).writeTo(snapshot))) {
+    if (succeeds(mayFail || isChanged, () -> codec.snapshotOf(value).writeTo(snapshot))) {
       assertSame(
           value,
           codec.read(new ByteArrayInputStream(snapshot.toByteArray())),
@@ -125,12 +136,47 @@ class GeneratedTypesProperties {
       return;
     }
     byte[] json = codec.encode(value);
+    for (boolean isTest : List.of(false, true)) {
+      assertThat(RowComparisonTest.changedField(codec, value, isTest) != null)
+          .as("rejection of %s", new String(json, UTF_8))
+          .isEqualTo(isChanged);
+    }
+    if (isChanged) {
+      changedValues++;
+      return;
+    }
     assertSame(value, Codec.withStorageFallback(codec).decode(ByteBuffer.wrap(json)), json);
-    // A request that the leader cannot decode is refused. With "of", a key's surrogates may be.
-    boolean mayBeRefused = mayFail || (!isStable && new String(json, UTF_8).contains("\\uD"));
+    // A request that the leader cannot decode is refused. With "of", half a pair in a key may be.
+    String withoutPairs = ESCAPED_PAIR.matcher(new String(json, UTF_8)).replaceAll("");
+    boolean mayBeRefused = mayFail || (!isStable && withoutPairs.contains("\\uD"));
     if (succeeds(mayBeRefused, () -> NewRequests.decode(codec, ByteBuffer.wrap(json)))) {
       assertSame(value, codec.decode(ByteBuffer.wrap(json)), json);
     }
+  }
+
+  /// Returns whether any lossy object in a value says that it is changed.
+  private static boolean isChanged(Object value) throws Exception {
+    if (value instanceof Callable<?> lossy && (Boolean) lossy.call()) {
+      return true;
+    }
+    Collection<?> parts =
+        switch (value) {
+          case null -> List.of();
+          case Map<?, ?> map -> map.values();
+          case Collection<?> all -> all;
+          case Optional<?> optional -> optional.stream().toList();
+          case Object[] array -> Arrays.asList(array);
+          default ->
+              value.getClass().getName().startsWith("Sample") && !(value instanceof Enum)
+                  ? fieldsOf(value)
+                  : List.of();
+        };
+    for (Object part : parts) {
+      if (isChanged(part)) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private interface Write {

@@ -28,7 +28,10 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigDecimal;
+import java.time.DayOfWeek;
 import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -254,12 +257,67 @@ class JsonSnapshotTest {
   }
 
   @Test
-  void sortedMapThatIsDeclaredAsMapKeepsItsOrder() throws Exception {
+  void sortedMapThatIsDeclaredAsMapIsRefusedButItsCopyKeepsTheBytes() throws Exception {
+    TypeReference<Map<String, Long>> type = new TypeReference<>() {};
     Map<String, Long> state = new TreeMap<>(Comparator.reverseOrder());
     state.putAll(Map.of("a", 1L, "b", 2L));
 
-    assertThat(roundTrip(JacksonCodec.of(new TypeReference<Map<String, Long>>() {}), state))
-        .containsExactlyEntriesOf(state);
+    assertRefused(type, state, "would not stay so");
+    assertRefused(type, new TreeMap<>(), "would not stay so");
+    assertThat(write(JacksonCodec.of(type).snapshotOf(new LinkedHashMap<>(state))))
+        .hasSameContentAs(write(JacksonCodec.ofUnchecked(type).snapshotOf(state)));
+  }
+
+  @Test
+  void otherCollectionsThatWouldStopSortingAreRefused() {
+    assertRefused(new TypeReference<Tags>() {}, new Tags(new TreeSet<>()), "tags is sorted");
+    assertRefused(
+        new TypeReference<Map<DayOfWeek, Long>>() {}, new EnumMap<>(DayOfWeek.class), "is sorted");
+    assertRefused(
+        new TypeReference<Set<DayOfWeek>>() {}, EnumSet.noneOf(DayOfWeek.class), "is sorted");
+  }
+
+  @Test
+  void mapThatEvictsOrHasAccessOrderIsRefused() {
+    Map<Long, Long> evicting =
+        new LinkedHashMap<>() {
+          @Override
+          protected boolean removeEldestEntry(Map.Entry<Long, Long> eldest) {
+            return size() > 1;
+          }
+        };
+
+    for (var state : List.of(evicting, new LinkedHashMap<Long, Long>(16, 0.75f, true))) {
+      assertRefused(new TypeReference<Map<Long, Long>>() {}, state, "plain LinkedHashMap copy");
+    }
+  }
+
+  static final class Account {
+    public long cents;
+  }
+
+  @Test
+  void objectInTwoPlacesIsRefusedOnlyIfAFieldCanChange() throws Exception {
+    Account account = new Account();
+    Circle circle = new Circle(1);
+
+    assertRefused(
+        new TypeReference<List<Account>>() {}, List.of(account, account), "state[1] is mutable");
+    assertThat(
+            roundTrip(
+                JacksonCodec.of(new TypeReference<List<Circle>>() {}), List.of(circle, circle)))
+        .hasSize(2);
+  }
+
+  record Crowded(Huge huge, TreeMap<String, Long> sorted) {}
+
+  @Test
+  void stateThatDoesNotFitTwiceStillHasItsValuesChecked() {
+    Crowded state = new Crowded(new Huge(), new TreeMap<>(Comparator.reverseOrder()));
+
+    assertThatThrownBy(() -> write(JacksonCodec.stable(Crowded.class).snapshotOf(state)))
+        .isInstanceOf(IOException.class)
+        .hasMessageContaining("Crowded.sorted would lose its comparator");
   }
 
   @Test

@@ -201,7 +201,7 @@ class JsonTypeCheckerTest {
   }
 
   @JsonIgnoreProperties(ignoreUnknown = true)
-  static final class LenientFlag extends Flag {}
+  record LenientOrder(long cents) {}
 
   @JsonIgnoreProperties(value = "open", allowGetters = true)
   static final class IgnoredFlag extends Flag {}
@@ -284,7 +284,7 @@ class JsonTypeCheckerTest {
         Arguments.of(Note.class, "Note", "NON_EMPTY"),
         Arguments.of(Labels.class, "Labels.names", "NON_EMPTY"),
         Arguments.of(Retry.class, "Retry.attempts", "NON_DEFAULT"),
-        Arguments.of(LenientFlag.class, "Flag.isOpen", "setter"),
+        Arguments.of(LenientOrder.class, "LenientOrder", "ignoreUnknown=true"),
         Arguments.of(IgnoredFlag.class, "Flag.isOpen", "setter"));
   }
 

@@ -8,7 +8,8 @@ import java.util.Random;
 /// A part is a line of "type | value" or "type | value | declarations". In it, `$N` is a new name,
 /// `$T` and `$V` are an inner type and one of its values, and `$K` and `$Y` are a type of keys and
 /// a key. A part that starts with "?" is doubtful, so a codec may refuse its type. A value that
-/// calls `doubt` may fail at its write.
+/// calls `doubt` may fail at its write. A `Lossy` class has code of its own that changes some
+/// values, and says which.
 final class TypeGenerator {
   /// The superclass of every sample.
   static final String VALUES =
@@ -18,6 +19,14 @@ final class TypeGenerator {
       public class Values {
         public static Random random;
         public static boolean isDoubtful;
+        public interface Lossy extends java.util.concurrent.Callable<Boolean> {}
+        public static class Rounding extends com.fasterxml.jackson.databind.JsonSerializer<java.math.BigDecimal> {
+          public void serialize(java.math.BigDecimal value, com.fasterxml.jackson.core.JsonGenerator out,
+              com.fasterxml.jackson.databind.SerializerProvider provider) throws java.io.IOException {
+            out.writeNumber(value.setScale(2, java.math.RoundingMode.DOWN));
+          }
+        }
+        static String secret() { return rarely() ? "secret" : "****"; }
         // Jackson also shares one empty array, so a set cannot keep two.
         static final byte[] NO_BYTES = {};
 
@@ -170,6 +179,11 @@ final class TypeGenerator {
       $N | (rarely() ? doubt(new $N() {}) : new $N()).set(orNull($V)) | static class $N { public $T a; public String b = "initial"; $N set($T v) { a = v; b = orNull("b"); return this; } }
       $N | new $N().set($V) | static final class $N { private final List<$T> a = new ArrayList<>(); public List<$T> getA() { return a; } $N set($T v) { a.add(v); return this; } }
       $N | new $N().set($V) | @JsonInclude(JsonInclude.Include.NON_ABSENT) static final class $N { public $T a; @JsonInclude(JsonInclude.Include.NON_NULL) public Long b = 1L; $N set($T v) { a = v; b = rarely() ? doubt(null) : b; return this; } }
+      $N | new $N($V, secret()) | record $N($T a, String b) implements Lossy { public String b() { return "****"; } public Boolean call() { return !b.equals("****"); } }
+      $N | new $N($V, new BigDecimal(rarely() ? "0.0149" : "0.01")) | record $N($T a, @JsonSerialize(using = Rounding.class) BigDecimal b) implements Lossy { public Boolean call() { return b.scale() > 2; } }
+      $N | new $N($V, rarely() ? 2 : 0) | record $N($T a, long b) implements Lossy { $N { b *= 2; } public Boolean call() { return b != 0; } }
+      $N | new $N().set($V) | static final class $N implements Lossy { public $T a; private String b = secret(); public String getB() { return b; } public void setB(String v) { b = "****"; } $N set($T v) { a = v; return this; } public Boolean call() { return !b.equals("****"); } }
+      $N | new $N().set($V) | static final class $N implements Lossy { private List<$T> a = new ArrayList<>(); public List<$T> getA() { return new ArrayList<>(a.subList(0, 1)); } public void setA(List<$T> v) { a = v; } $N set($T v) { a.add(v); if (rarely()) a.add(v); return this; } public Boolean call() { return a.size() > 1; } }
       ?$N | new $N().set($V) | static final class $N { private $T a; $N set($T v) { a = v; return this; } }
       ?$N | new $N().set($V) | static final class $N { public $T a; public int getB() { return 1; } $N set($T v) { a = v; return this; } }
       """
