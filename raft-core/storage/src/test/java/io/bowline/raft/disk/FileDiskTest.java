@@ -265,7 +265,7 @@ class FileDiskTest {
     }
   }
 
-  /// Preview 16 and the offline tools take a POSIX lock, and see no PID of another container.
+  /// The offline tools take a POSIX lock, and see no PID of another container.
   @Test
   @Tag("slow")
   @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux")

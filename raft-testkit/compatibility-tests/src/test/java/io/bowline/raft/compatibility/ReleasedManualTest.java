@@ -51,6 +51,11 @@ class ReleasedManualTest {
   private static final String TESTS_OF_TEXTS =
       ".*\\.(Cookbook|CodecWarning|FailureReport|ReadmeReport)Test";
 
+  /// The runbooks also name these flags of the `java` launcher.
+  private static final List<String> JVM_FLAGS =
+      List.of(
+          "--enable-native-access", "--illegal-native-access", "--sun-misc-unsafe-memory-access");
+
   private static final String MANIFESTS = "raft-examples/spring-boot-service/kubernetes";
 
   @TempDir static Path release;
@@ -155,6 +160,7 @@ class ReleasedManualTest {
     List<String> known =
         find("\\[(--[a-z-]+)", List.of(PROJECT_ROOT.resolve(MANIFESTS + "/rollout.sh")));
     flagsOf(commandLine()).forEach(known::add);
+    known.addAll(JVM_FLAGS);
     List<Path> counter = filesIn(PROJECT_ROOT.resolve(EXAMPLES.getFirst()), "StartOptions.java");
     known.addAll(find("names = \"(--[a-z-]+)", counter));
 
