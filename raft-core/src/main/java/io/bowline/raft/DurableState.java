@@ -164,6 +164,15 @@ public interface DurableState extends Snapshottable {
     return Optional.empty();
   }
 
+  /// Describes rows that were stored although they read back changed. The node reports them as the
+  /// failing work `read_back`. Unlike a [#tableProblem], that stops no release, which may be the
+  /// cure. Called like [#tableProblem].
+  ///
+  /// @return the tables and fields; empty by default
+  default Optional<String> changedRows() {
+    return Optional.empty();
+  }
+
   /// Returns how many bytes a full snapshot must leave free for the database. Called on any thread,
   /// also while a snapshot is written; it must not throw.
   ///

@@ -119,6 +119,11 @@ record StateMachineAdapter<C, R>(
       }
 
       @Override
+      public @Nullable String changedRows() {
+        return machine.changedRows().orElse(null);
+      }
+
+      @Override
       public boolean isOutOfDiskSpace() {
         return machine.isOutOfDiskSpace();
       }

@@ -127,7 +127,7 @@ final class RejectionPolicy {
   /// @param subject describes the command type or the single timer in the log
   String rejectOrThrow(Exception thrown, String handler, String subject, RocksTransaction tx)
       throws Exception {
-    Rejection limitExceeded = tx.limitExceeded;
+    Rejection forced = tx.limitExceeded;
     tx.limitExceeded = null;
     RocksView.DecodingFailure undecodable = tx.decodingFailure;
     // Kotlin and Scala handlers throw checked exceptions too. rejectingExceptions() must not
@@ -136,7 +136,7 @@ final class RejectionPolicy {
         isListed
             || rules.hasSafeDefaults()
             || (rules.rejectsUnchecked() && thrown instanceof RuntimeException);
-    boolean mayReject = thrown instanceof Rejection || limitExceeded != null || isCovered;
+    boolean mayReject = thrown instanceof Rejection || forced != null || isCovered;
     if (!mayReject
         && (undecodable == null || !CauseChain.of(thrown).contains(undecodable.cause()))) {
       throw thrown;
@@ -152,10 +152,10 @@ final class RejectionPolicy {
             "the handler failed with " + cause + ", which other replicas may not meet", thrown);
       }
     }
-    if (limitExceeded != null) {
+    if (forced != null) {
       // Counted like an exception, because a timer has no caller that would notice.
-      report(limitExceeded, handler, subject, tx);
-      return Objects.requireNonNull(limitExceeded.getMessage());
+      report(forced, handler, subject, tx);
+      return Objects.requireNonNull(forced.getMessage());
     }
     if (thrown instanceof Rejection) {
       return Objects.requireNonNull(thrown.getMessage());
@@ -211,7 +211,8 @@ final class RejectionPolicy {
   }
 
   Map<String, Long> metrics() {
-    return isListed || !rules.equals(Rules.NONE)
+    // Even a service without safeguards rejects a value that would read back changed.
+    return isListed || !rules.equals(Rules.NONE) || unexpectedExceptions.get() > 0
         ? Map.of("handler.exceptions", unexpectedExceptions.get())
         : Map.of();
   }

@@ -1,6 +1,7 @@
 package io.bowline.raft.rocksdb;
 
 import io.bowline.raft.CommittedBatch;
+import io.bowline.raft.logging.CauseChain;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.rocksdb.engine.Engine;
@@ -8,6 +9,7 @@ import io.bowline.raft.rocksdb.engine.KeySpan;
 import io.bowline.raft.runtime.date.Activation;
 import io.bowline.raft.runtime.date.GroupDate;
 import io.bowline.raft.runtime.exec.BuiltInCommand;
+import io.bowline.raft.validation.LossyWrites;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -37,6 +39,12 @@ public final class RocksTransaction extends RocksView {
   private static final long ROW_OVERHEAD_BYTES = 128;
 
   private static final int LOSSLESS_FEATURE_LEVEL = 4;
+  private static final int READ_BACK_FEATURE_LEVEL = 5;
+
+  /// Must never change, because sessions store it on every replica. It names no class or field,
+  /// because a release may rename those.
+  private static final String CHANGED_VALUE = "a value would read back changed; see the server's log";
+
   private static final long WARNING_BYTES = Runtime.getRuntime().maxMemory() / 4;
   private static final GuardedLogger LOG = GuardedLogger.of(RocksTransaction.class);
 
@@ -100,6 +108,9 @@ public final class RocksTransaction extends RocksView {
   }
 
   /// Inserts or replaces the key's value, which must not be null.
+  ///
+  /// @throws Rejection if the codec finds that the value would read back changed; see
+  ///   docs/guide/codecs.md#a-row-reads-back-equal
   public <K, V> void put(Table<K, V> table, K key, V value) {
     requireUsable(table);
     byte[] storedKey = encodeChecked(table, key);
@@ -134,10 +145,36 @@ public final class RocksTransaction extends RocksView {
   /// service's handler, it is always stored, because an exception would halt the node.
   @Override
   void onLossyWrite(String problem) {
+    if (rejectsChangedRows()) {
+      throw rejectChangedValue(problem, null);
+    }
     super.onLossyWrite(problem);
     if (isInHandler && batch.featureLevel() >= LOSSLESS_FEATURE_LEVEL) {
       throw new Rejection(problem);
     }
+  }
+
+  @Override
+  void onChangedRow(TableId table, String problem, @Nullable Throwable cause) {
+    if (rejectsChangedRows()) {
+      throw rejectChangedValue(problem, cause);
+    }
+    super.onChangedRow(table, problem, cause);
+  }
+
+  private boolean rejectsChangedRows() {
+    return isInHandler && batch.featureLevel() >= READ_BACK_FEATURE_LEVEL;
+  }
+
+  private RuntimeException rejectChangedValue(String problem, @Nullable Throwable cause) {
+    if (CauseChain.contains(cause, Error.class)) {
+      // A replica with more heap or stack may store the row, so this one must halt.
+      return fail(new IllegalStateException(problem + ", which other replicas may not meet", cause));
+    }
+    check(tables -> tables.failIfTest(problem, cause));
+    limitExceeded = new Rejection(CHANGED_VALUE);
+    limitExceeded.initCause(TableChecker.describeChange(problem, cause));
+    return limitExceeded;
   }
 
   private void write(byte[] key, Optional<byte[]> value) {
@@ -187,15 +224,20 @@ public final class RocksTransaction extends RocksView {
     return limitExceeded;
   }
 
-  /// Runs a handler with limits on its writes and reads. Above a limit, this method throws even if
-  /// the handler caught the rejection, and the caller must clear [#limitExceeded].
+  /// Runs a handler with limits on its writes and reads. This method throws a
+  /// [#limitExceeded] even if the handler caught it, and the caller must clear that field.
   <T> T runLimited(Object name, Limits handlerLimits, Supplier<T> body) {
     handler = name;
     limits = handlerLimits;
     isInHandler = true;
     readBytes = 0;
     try {
-      T result = body.get();
+      // The scope also covers a codec that the handler calls itself.
+      T result =
+          rejectsChangedRows()
+              ? LossyWrites.refusingWith(problem -> rejectChangedValue(problem, null))
+                  .call(body::get)
+              : body.get();
       requireUsable();
       return result;
     } finally {

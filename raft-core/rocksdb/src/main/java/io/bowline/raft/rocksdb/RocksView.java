@@ -62,7 +62,8 @@ public sealed class RocksView permits RocksTransaction {
   /// Why a key or value did not decode for the current command, which may have caught it.
   @Nullable DecodingFailure decodingFailure;
 
-  /// Set once the running handler has exceeded a limit, so that it cannot continue.
+  /// Set once the running handler has exceeded a limit or written a value that would change, so
+  /// that it cannot continue.
   @Nullable Rejection limitExceeded;
 
   private boolean finished;
@@ -248,13 +249,16 @@ public sealed class RocksView permits RocksTransaction {
 
   /// Encodes a key that is about to be written or deleted.
   final <K> byte[] encodeChecked(Table<K, ?> table, K key) {
+    // This text and the one for a value are a stored format of feature level 4.
     return LossyWrites.handledBy(problem -> onLossyWrite(table + " cannot store a key: " + problem))
         .call(() -> table.encodeKey(key));
   }
 
   final <K, V> byte[] encodeChecked(Table<K, V> table, byte[] storedKey, V value) {
     Consumer<String> onProblem = text -> onLossyWrite(table + " cannot store a value: " + text);
-    byte[] encoded = LossyWrites.handledBy(onProblem).call(() -> table.encodeValue(value));
+    byte[] encoded =
+        LossyWrites.handledBy(onProblem, readBack -> verify(table, readBack))
+            .call(() -> table.encodeValue(value));
     // Only some codecs change such a string, and they cannot all report it.
     if (value instanceof String text
         && StringRequests.indexOfHalfPair(text) >= 0
@@ -270,13 +274,41 @@ public sealed class RocksView permits RocksTransaction {
     return (V) new String(text.getBytes(UTF_8), UTF_8);
   }
 
+  private void verify(Table<?, ?> table, LossyWrites.ReadBack readBack) {
+    String problem;
+    Throwable cause = null;
+    try {
+      String field = readBack.changedField(checker != null && checker.failsOnUse);
+      if (field == null) {
+        return;
+      }
+      problem = field + " would read back changed";
+    } catch (Throwable e) { // Below feature level 5, not even an Error may change the result.
+      // The message may quote the row, so only the log gets it.
+      problem = "reading it back throws " + e.getClass().getName();
+      cause = e;
+    }
+    onChangedRow(table.id, table.id + " cannot store a value: " + problem, cause);
+  }
+
+  /// Called for a value that did not read back equal. It is stored if this returns.
+  void onChangedRow(TableId table, String problem, @Nullable Throwable cause) {
+    check(tables -> tables.onChangedRow(table, problem, cause));
+  }
+
+  /// Makes the batch fail, even if the application catches the returned exception.
+  final RuntimeException fail(RuntimeException cause) {
+    failure = cause;
+    return cause;
+  }
+
   /// Called for a key or a value that would read back changed. It is stored if this returns.
   void onLossyWrite(String problem) {
-    check(tables -> tables.onLossyWrite(problem));
+    check(tables -> tables.failIfTest(problem, null));
   }
 
   /// Records a failed check, so that a handler cannot hide it by catching the exception.
-  private void check(Consumer<TableChecker> check) {
+  final void check(Consumer<TableChecker> check) {
     if (checker != null) {
       try {
         check.accept(checker);

@@ -17,21 +17,25 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
-/// Checks one database against the tables that its service declares. It finds four mistakes:
+/// Checks one database against the tables that its service declares. It finds five mistakes:
 ///
 /// 1. A stored table is not declared, as after a rename. The replica is refused.
 /// 2. A row does not decode, in a sample or in a comparison of the replicas. This is only reported,
 ///    because one bad row would otherwise keep every node from starting after a power cut.
 /// 3. A handler uses an undeclared table. On disk this is only reported, because throwing on the
 ///    upgraded members alone would make them diverge. In memory it fails the test.
-/// 4. A handler writes a value that does not decode, or that would read back changed. This is
-///    checked only in memory, where it fails the test. Without declared tables the former is only
-///    reported, because a correct service may never read a table with the codec that wrote it.
+/// 4. A handler writes a value that does not decode. This is checked only in memory, where it fails
+///    the test. Without declared tables it is only reported, because a correct service may never
+///    read a table with the codec that wrote it.
+/// 5. A codec finds that a written value would read back changed. In memory it fails the test. On
+///    disk it is reported, unless [RocksTransaction] rejects the command.
 ///
 /// All of its own reads are [probes][Engine#probe], so the work depends on the number of tables and
 /// not of rows. A probe without an answer proves nothing, and passes.
@@ -42,15 +46,19 @@ final class TableChecker {
 
   private static final GuardedLogger LOG = GuardedLogger.of(TableChecker.class);
   private static final String RUNBOOK = "docs/guide/releases.md#table-checks";
+  private static final String READ_BACK_GUIDE = "docs/guide/codecs.md#a-row-reads-back-equal";
   private static final int ROWS_PER_END = 4;
   private static final int MAX_REPORTED_TABLES = 10;
 
   private final Engine engine;
   private final DeclaredTables declared;
-  private final boolean failsOnUse;
+  final boolean failsOnUse;
   private final Set<TableId> usedUndeclared = new ConcurrentSkipListSet<>();
 
   private final Set<TableId> reportedUndecodable = new ConcurrentSkipListSet<>();
+
+  /// The first changed row that each table has stored since the database was opened.
+  private final Map<TableId, String> changedRows = new ConcurrentSkipListMap<>();
 
   private record BadRow(KeySpan fromKey, UndecodableRowException error) {
     String description() {
@@ -90,10 +98,37 @@ final class TableChecker {
 
   /// Called when a handler's key or value would read back changed, as a map with a comparator does.
   /// A test fails instead of seeing a rejection, which it could mistake for an intended one.
-  void onLossyWrite(String problem) {
+  void failIfTest(String problem, @Nullable Throwable cause) {
     if (failsOnUse) {
-      throw new IllegalStateException(problem);
+      throw describeChange(problem, cause);
     }
+  }
+
+  /// Called for a row that is stored although it did not read back equal.
+  void onChangedRow(TableId table, String problem, @Nullable Throwable cause) {
+    failIfTest(problem, cause);
+    if (changedRows.size() < MAX_REPORTED_TABLES && changedRows.putIfAbsent(table, problem) == null) {
+      LOG.warn(cause, describeStored(problem));
+    }
+  }
+
+  static IllegalStateException describeChange(String problem, @Nullable Throwable cause) {
+    return new IllegalStateException(problem + "; see " + READ_BACK_GUIDE, cause);
+  }
+
+  private static String describeStored(String problems) {
+    return "a changed row was stored, which a service rejects from feature level 5. Normalize the"
+        + " value before the write; see "
+        + READ_BACK_GUIDE
+        + ". Details: "
+        + problems;
+  }
+
+  /// Implements [io.bowline.raft.DurableState#changedRows].
+  Optional<String> changedRows() {
+    return changedRows.isEmpty()
+        ? Optional.empty()
+        : Optional.of(describeStored(String.join("; also, ", changedRows.values())));
   }
 
   private void checkDecoding(Table<?, ?> table, String part, Supplier<?> decoding) {

@@ -60,9 +60,11 @@ final class DatabaseMetricsSampler {
   void reportTableProblem() {
     synchronized (tableProblemLock) {
       String problem = database.tableProblem();
+      String changedRows = database.changedRows();
       synchronized (this) {
         if (!stopped) {
           environment.guard().failures().update(Work.TABLES, problem);
+          environment.guard().failures().update(Work.READ_BACK, changedRows);
         }
       }
     }

@@ -71,6 +71,8 @@ public final class FailureTracker {
     CERTIFICATE_RELOAD,
     /// Using the database's tables, which do not match the service's declaration.
     TABLES,
+    /// Storing rows that read back equal.
+    READ_BACK,
     /// Reading the state machine's database, which is corrupt.
     DATABASE_READ,
     /// Flushing or compacting the database's files in time, so that it need not delay writes.

@@ -114,6 +114,11 @@ public interface Applier {
       return null;
     }
 
+    /// Describes the stored rows that read back changed, or returns null. Thread-safe.
+    default @Nullable String changedRows() {
+      return null;
+    }
+
     /// Returns all stored records.
     List<StateRecord> stored() throws Exception;
 

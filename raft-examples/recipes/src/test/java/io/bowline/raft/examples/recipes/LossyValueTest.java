@@ -196,7 +196,7 @@ class LossyValueTest {
   }
 
   @Test
-  void comparatorInARowIsRejectedAtFeatureLevelFourEvenWithoutSafeguards() throws Exception {
+  void comparatorInARowIsRejectedEvenWithoutSafeguards() throws Exception {
     Table<String, Bids> books = Table.of("books", KeyCodec.utf8(), JacksonCodec.stable(Bids.class));
     var service =
         RocksService.withoutSafeguards()
@@ -216,7 +216,7 @@ class LossyValueTest {
       assertThat(client.submitAndWait(ADD, "ada"))
           .isInstanceOf(Outcome.NotCommitted.class)
           .asString()
-          .contains("Bids.byPrice would lose its comparator");
+          .contains("a value would read back changed");
     }
   }
 
@@ -270,7 +270,7 @@ class LossyValueTest {
       assertThat(client.submitAndWait(ADD, "extended"))
           .isInstanceOf(Outcome.NotCommitted.class)
           .asString()
-          .contains("is a subclass of");
+          .contains("a value would read back changed");
       assertThat(client.submitAndWait(ADD, "plain").orElseThrow()).isEqualTo(1);
     }
   }
