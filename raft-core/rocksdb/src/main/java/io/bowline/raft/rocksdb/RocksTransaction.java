@@ -43,7 +43,8 @@ public final class RocksTransaction extends RocksView {
 
   /// Must never change, because sessions store it on every replica. It names no class or field,
   /// because a release may rename those.
-  private static final String CHANGED_VALUE = "a value would read back changed; see the server's log";
+  private static final String CHANGED_VALUE =
+      "a value would read back changed; see the server's log";
 
   private static final long WARNING_BYTES = Runtime.getRuntime().maxMemory() / 4;
   private static final GuardedLogger LOG = GuardedLogger.of(RocksTransaction.class);
@@ -169,7 +170,8 @@ public final class RocksTransaction extends RocksView {
   private RuntimeException rejectChangedValue(String problem, @Nullable Throwable cause) {
     if (CauseChain.contains(cause, Error.class)) {
       // A replica with more heap or stack may store the row, so this one must halt.
-      return fail(new IllegalStateException(problem + ", which other replicas may not meet", cause));
+      return fail(
+          new IllegalStateException(problem + ", which other replicas may not meet", cause));
     }
     check(tables -> tables.failIfTest(problem, cause));
     limitExceeded = new Rejection(CHANGED_VALUE);
@@ -224,8 +226,8 @@ public final class RocksTransaction extends RocksView {
     return limitExceeded;
   }
 
-  /// Runs a handler with limits on its writes and reads. This method throws a
-  /// [#limitExceeded] even if the handler caught it, and the caller must clear that field.
+  /// Runs a handler with limits on its writes and reads. This method throws a [#limitExceeded] even
+  /// if the handler caught it, and the caller must clear that field.
   <T> T runLimited(Object name, Limits handlerLimits, Supplier<T> body) {
     handler = name;
     limits = handlerLimits;

@@ -107,7 +107,8 @@ final class TableChecker {
   /// Called for a row that is stored although it did not read back equal.
   void onChangedRow(TableId table, String problem, @Nullable Throwable cause) {
     failIfTest(problem, cause);
-    if (changedRows.size() < MAX_REPORTED_TABLES && changedRows.putIfAbsent(table, problem) == null) {
+    if (changedRows.size() < MAX_REPORTED_TABLES
+        && changedRows.putIfAbsent(table, problem) == null) {
       LOG.warn(cause, describeStored(problem));
     }
   }

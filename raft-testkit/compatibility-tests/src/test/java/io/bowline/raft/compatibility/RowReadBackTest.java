@@ -103,7 +103,8 @@ class RowReadBackTest {
   static Stream<Write> changedRows() {
     return Stream.of(
         new Write("'cards' cannot store a value: Card.number", tx -> tx.put(CARDS, 1L, CARD)),
-        new Write("'charges' cannot store a value: Card.number", tx -> CHARGES.start(tx, "k", CARD)),
+        new Write(
+            "'charges' cannot store a value: Card.number", tx -> CHARGES.start(tx, "k", CARD)),
         new Write(
             "'tickets' cannot store a value: reading it back throws",
             tx -> tx.put(TICKETS, 1L, new Ticket(false, 1))));
@@ -145,6 +146,7 @@ class RowReadBackTest {
     }
   }
 
+  @SuppressWarnings("NullOptional") // That is the mistake under test.
   static Stream<Write> refusedValues() {
     String nullOptional = "Note.text is null. Use Optional.empty()";
     return Stream.of(
