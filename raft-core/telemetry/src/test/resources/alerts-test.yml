@@ -382,6 +382,28 @@ tests:
     promql_expr_test:
       - {expr: *fired, eval_time: 8m, exp_samples: []}
 
+  - name: BowlineCallStuck fires when a leader without failing work performs no calls
+    interval: 1m
+    input_series:
+      - {series: 'bowline_database_calls_oldest_seconds{group="g",node="n1"}', values: 0+60x20}
+      - {series: 'bowline_leading{group="g",node="n1"}', values: 1x20}
+      - {series: 'bowline_failing_work{group="g",node="n1"}', values: 0x20}
+    promql_expr_test:
+      - expr: *fired
+        eval_time: 17m
+        exp_samples:
+          - {labels: '{alertname="BowlineCallStuck"}', value: 1}
+
+  - name: BowlineCallStuck stays silent when only a lagging follower has an old call
+    interval: 1m
+    input_series:
+      - {series: 'bowline_database_calls_oldest_seconds{group="g",node="n1"}', values: 0+60x10 0x9}
+      - {series: 'bowline_leading{group="g",node="n1"}', values: 1x20}
+      - {series: 'bowline_database_calls_oldest_seconds{group="g",node="n2"}', values: 0+60x20}
+      - {series: 'bowline_leading{group="g",node="n2"}', values: 0x20}
+    promql_expr_test:
+      - {expr: *fired, eval_time: 20m, exp_samples: []}
+
   - name: BowlineReplicasDiverged fires as soon as a replica differs
     interval: 1m
     input_series:

@@ -27,8 +27,9 @@ public interface CallType<Q, R> {
   /// Pairs these calls with the function that performs them, for [GroupBuilder#performing].
   ///
   /// @param body makes one attempt
-  /// @return a performer that runs up to 128 attempts at once, for up to 30 seconds each
+  /// @return a performer that runs up to 128 attempts at once, for up to 30 seconds each, and never
+  ///   gives up
   default CallPerformer<Q, R> by(CallPerformer.Body<Q, R> body) {
-    return new CallPerformer<>(this, body, 128, Duration.ofSeconds(30));
+    return new CallPerformer<>(this, body, 128, Duration.ofSeconds(30), Integer.MAX_VALUE, null);
   }
 }

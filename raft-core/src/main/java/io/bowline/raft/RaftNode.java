@@ -254,7 +254,7 @@ public final class RaftNode<C, R> implements AutoCloseable {
   void addCallDispatchers(
       CallStore calls, List<CallPerformer<?, ?>> performers, GuardedEnvironment environment) {
     for (CallPerformer<?, ?> performer : performers) {
-      CallDispatcher<?, ?> dispatcher = new CallDispatcher<>(this, calls, performer, environment);
+      CallDispatcher dispatcher = new CallDispatcher(this, calls, performer, environment);
       runtime.addLeaderService(dispatcher);
       leaderTasksStopped.add(dispatcher.stopped());
     }

@@ -12,8 +12,7 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.model.Reply;
 import io.bowline.raft.runtime.call.CallOutcome;
-import io.bowline.raft.runtime.call.CallStore;
-import io.bowline.raft.runtime.call.CallStore.Backlog;
+import io.bowline.raft.runtime.call.CallStore.FailedCall;
 import io.bowline.raft.runtime.call.CallStore.ReadyCall;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,6 +30,9 @@ class CallTableTest {
   private static final CommandType<String, Boolean> SEND =
       CommandType.of("send", Codec.utf8(), Codec.bool());
 
+  private static final CommandType<String, Boolean> CANCEL =
+      CommandType.of("cancel", Codec.utf8(), Codec.bool());
+
   private CallTable.ResultHandler<String, String> handler = CallTableTest::append;
   private final RocksService service =
       RocksService.of(SENT)
@@ -43,6 +45,7 @@ class CallTableTest {
                 }
                 return true;
               })
+          .command(CANCEL, (key, tx) -> MAILS.end(tx, key))
           .calls(MAILS, (request, result, tx) -> handler.apply(request, result, tx));
   private final RocksStateMachine<Command, Reply> mails = service.inMemory();
 
@@ -54,13 +57,23 @@ class CallTableTest {
     return mails.inspect(view -> view.scan(SENT).toList());
   }
 
-  private Backlog backlog(long after) {
-    return ((CallStore) mails).backlog("mails", after, 10);
+  private static List<ReadyCall> queue(RocksStateMachine<Command, Reply> state, long after) {
+    return state.inspect(view -> MAILS.queue(view, after).toList());
+  }
+
+  private void assertOnlyFailedCall(int failedAttempts, boolean isHandlerFailing) {
+    assertThat(queue(mails, 0)).isEmpty();
+    assertThat(mails.inspect(MAILS::oldestFailedCall))
+        .isEqualTo(new FailedCall(failedAttempts, isHandlerFailing));
+  }
+
+  private List<CallTable.Pending<String>> page(String afterKey, int limit) {
+    return mails.inspect(view -> MAILS.pending(view, afterKey).limit(limit).toList());
   }
 
   private ReadyCall start(String key) {
     mails.call(SEND, key);
-    return backlog(0).ready().getLast();
+    return queue(mails, 0).getLast();
   }
 
   /// Applies an outcome at replicated time zero, as the leader reports it.
@@ -82,7 +95,7 @@ class CallTableTest {
     assertThatThrownBy(() -> mails.call(SEND, "")).hasMessageContaining("use 1 to 255");
     assertThatThrownBy(() -> mails.call(SEND, "k".repeat(256))).hasMessageContaining("has 256");
     assertThat(mails.pending(MAILS)).isEqualTo(Map.of("ada", "to ada"));
-    assertThat(backlog(0).ready()).extracting(ReadyCall::key).containsExactly("ada");
+    assertThat(queue(mails, 0)).extracting(ReadyCall::key).containsExactly("ada");
   }
 
   @Test
@@ -100,26 +113,75 @@ class CallTableTest {
     ReadyCall second = start("ada");
     report(mails, first, "c");
     report(mails, first, null);
-    assertThat(backlog(first.position()).ready()).containsExactly(second);
+    assertThat(queue(mails, first.position())).containsExactly(second);
 
     report(mails, second, "d");
     assertThat(sent()).containsExactly(Map.entry("to ada", "ad"));
   }
 
   @Test
-  void backOffDoublesUpToItsLimitAndCountsEachFailureOnce() throws Exception {
+  void backOffOfLevelFourDoublesUpToItsLimitAndCountsEachFailureOnce() throws Exception {
     ReadyCall call = start("ada");
     List<Long> seconds = new ArrayList<>();
     for (int attempt = 0; attempt < 8; attempt++) {
       report(mails, call, null);
       report(mails, call, null);
-      assertThat(backlog(0)).isEqualTo(new Backlog(List.of(), attempt + 1, false));
+      assertOnlyFailedCall(attempt + 1, false);
       seconds.add(mails.inspect(MAILS.retries::nextDeadline).orElseThrow() / 1_000_000_000);
       mails.letPass(Duration.ofMinutes(2));
-      call = backlog(0).ready().getFirst();
+      call = queue(mails, 0).getFirst();
     }
 
     assertThat(seconds).containsExactly(1L, 2L, 4L, 8L, 16L, 32L, 64L, 64L);
+  }
+
+  @Test
+  void failureThatCarriesADelayBacksOffForThatDelay() throws Exception {
+    ReadyCall call = start("ada");
+    var failure = new CallOutcome("mails", "ada", call.startIndex(), 0, null, 1_234);
+    applyAtFeatureLevel(mails, 5, failure.toCommand().toCommand());
+
+    assertThat(mails.inspect(MAILS.retries::nextDeadline).orElseThrow()).isEqualTo(1_234_000_000);
+  }
+
+  /// Starts a call that is ready, one that backs off, and one whose handler has thrown.
+  private List<ReadyCall> startCallsInEachState() throws Exception {
+    List<ReadyCall> calls = List.of(start("ada"), start("bob"), start("eve"));
+    report(mails, calls.get(1), null);
+    handler =
+        (_, _, _) -> {
+          throw new Rejection("unwanted");
+        };
+    report(mails, calls.get(2), "kept");
+    handler = CallTableTest::append;
+    return calls;
+  }
+
+  @Test
+  void listGivesTheStateOfEachCallInPages() throws Exception {
+    startCallsInEachState();
+
+    assertThat(page("", 2))
+        .containsExactly(
+            new CallTable.Pending<>("ada", "to ada", 0, false),
+            new CallTable.Pending<>("bob", "to bob", 1, false));
+    assertThat(page("bob", 2)).containsExactly(new CallTable.Pending<>("eve", "to eve", 0, true));
+  }
+
+  @Test
+  void endingACallInAnyStateRunsNoHandlerAndIgnoresALateResult() throws Exception {
+    for (ReadyCall call : startCallsInEachState()) {
+      assertThat(mails.call(CANCEL, call.key())).isTrue();
+      assertThat(mails.call(CANCEL, call.key())).isFalse();
+      report(mails, call, "late");
+    }
+    mails.letPass(Duration.ofMinutes(5));
+
+    assertThat(sent()).isEmpty();
+    assertOnlyFailedCall(0, false);
+    assertThat(mails.databaseMetrics())
+        .containsAllEntriesOf(Map.of("calls.pending", 0L, "calls.oldest.seconds", 0L));
+    assertThat(start("eve").attempt()).isZero();
   }
 
   @Test
@@ -130,7 +192,7 @@ class CallTableTest {
     mails.letPass(Duration.ofMinutes(2));
 
     assertThat(sent()).containsExactly(Map.entry("to ada", "late"));
-    assertThat(backlog(0)).isEqualTo(new Backlog(List.of(), 0, false));
+    assertOnlyFailedCall(0, false);
   }
 
   @Test
@@ -146,7 +208,7 @@ class CallTableTest {
     report(mails, call, "second");
     report(mails, call, null);
     mails.letPass(Duration.ofSeconds(59));
-    assertThat(backlog(0)).isEqualTo(new Backlog(List.of(), 0, true));
+    assertOnlyFailedCall(0, true);
     assertThat(sent()).isEmpty();
 
     mails.letPass(Duration.ofMinutes(5));
@@ -171,7 +233,7 @@ class CallTableTest {
   void renamedTableIsRefusedAlthoughNoCallIsPending(@TempDir Path directory) throws Exception {
     try (var state = service.open(directory)) {
       applyAtFeatureLevel(state, 4, SEND.command("ada"));
-      report(state, ((CallStore) state).backlog("mails", 0, 1).ready().getFirst(), "");
+      report(state, queue(state, 0).getFirst(), "");
     }
     var reminders = CallTable.of("reminders", Codec.utf8(), Codec.utf8());
 
@@ -228,7 +290,7 @@ class CallTableTest {
     }
     mails.call(SEND, "last");
 
-    assertThat(backlog(0).ready()).extracting(ReadyCall::key).containsExactly("hangs", "last");
+    assertThat(queue(mails, 0)).extracting(ReadyCall::key).containsExactly("hangs", "last");
   }
 
   @Test
@@ -238,7 +300,7 @@ class CallTableTest {
     ReadyCall call;
     try (var state = service.open(directory)) {
       applyAtFeatureLevel(state, 4, SEND.command("ada"));
-      call = ((CallStore) state).backlog("mails", 0, 1).ready().getFirst();
+      call = queue(state, 0).getFirst();
     }
     try (var state = RocksService.of(SENT).open(directory)) {
       assertThat(state.checkStoredTables().orElseThrow()).contains("call table 'mails'");

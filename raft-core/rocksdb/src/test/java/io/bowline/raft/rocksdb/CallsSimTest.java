@@ -117,6 +117,19 @@ class CallsSimTest {
 
   @Tag("slow")
   @SimTest(seeds = 1, nodes = 1, clients = 1, schedule = "# no faults")
+  void resultThatDoesNotEncodeIsNamedAsTheCause(SimCluster cluster) {
+    Codec<Long> broken = Codec.of(number -> new byte[Math.toIntExact(number)], _ -> 0L);
+    CallPerformer<Long, Long> performer =
+        CallTable.of("pings", Codec.int64(), broken).by((_, _) -> Long.MAX_VALUE);
+    var service =
+        underTest(serviceWithCallsFrom(1)).performing(Object::new, _ -> {}, _ -> performer);
+
+    assertThatThrownBy(() -> cluster.run(service))
+        .hasMessageContainingAll("call table 'pings'", "cannot be stored", "ArithmeticException");
+  }
+
+  @Tag("slow")
+  @SimTest(seeds = 1, nodes = 1, clients = 1, schedule = "# no faults")
   void resultHandlerThatThrowsIsAdvisedToReturn(SimCluster cluster) {
     var service =
         underTest(serviceWithCallsFrom(1))

@@ -12,6 +12,8 @@ import io.bowline.raft.rocksdb.engine.MemoryEngine;
 import io.bowline.raft.runtime.call.CallStore;
 import io.bowline.raft.runtime.date.GroupDate;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -83,7 +85,7 @@ class RowCostTest {
                     jobs.start(tx, "job" + job, job);
                     if (job < calls / 4) {
                       var outcome = jobs.outcome(tx, "job" + job, job).orElseThrow();
-                      jobs.recordFailure(tx, outcome.key(), jobs.awaiting(tx, outcome), 0);
+                      jobs.recordFailure(tx, jobs.awaiting(tx, outcome), outcome);
                     }
                   }
                   return true;
@@ -95,7 +97,9 @@ class RowCostTest {
     }
 
     counter.rows = 0;
-    assertThat(((CallStore) state).backlog("jobs", 0, 128).ready()).hasSize(128);
+    List<CallStore.ReadyCall> read = new ArrayList<>();
+    var _ = ((CallStore) state).readQueue("jobs", 0, call -> read.add(call) && read.size() < 128);
+    assertThat(read).hasSize(128);
     assertThat(counter.rows).isGreaterThan(128);
     return counter.rows;
   }

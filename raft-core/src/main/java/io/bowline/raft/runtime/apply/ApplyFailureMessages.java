@@ -24,7 +24,7 @@ final class ApplyFailureMessages {
           + ". No entry is skipped; "
           + UndecodableRowException.REMEDY;
     }
-    if (thrown instanceof TimerFailedException) {
+    if (thrown instanceof TimerFailedException timer) {
       return "before the command at index "
           + cursor.failedAt()
           + ", "
@@ -32,7 +32,8 @@ final class ApplyFailureMessages {
           + ": "
           + (thrown.getCause() instanceof OutOfMemoryError cause
               ? remedy(cause)
-              : "fix the timer's handler and restart")
+              : "fix the %s's handler and restart"
+                  .formatted(timer.isOfResult() ? "result" : "timer"))
           + "; see docs/operations/failing-command.md";
     }
     EntryId command = cursor.unansweredCommand();

@@ -5,6 +5,7 @@ import io.bowline.raft.logging.CauseChain;
 import io.bowline.raft.model.ConfigException;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
+import java.util.Objects;
 import java.util.StringJoiner;
 
 /// Describes an exception from the application's code for a status, a halt reason or a refusal.
@@ -40,6 +41,17 @@ public final class ExceptionRedactor {
   public static String redactUnlessIo(Throwable thrown) {
     boolean isIo = thrown instanceof IOException && thrown.getClass().getClassLoader() == null;
     return isIo || thrown instanceof FileSystemException ? thrown.toString() : redact(thrown);
+  }
+
+  /// Returns a stand-in for the log, with the classes and stacks of the exception and its causes,
+  /// but without their messages.
+  public static Throwable withoutMessages(Throwable thrown) {
+    Throwable copy = null;
+    for (Throwable one : CauseChain.of(thrown).reversed()) {
+      copy = new Exception(one.getClass().getName(), copy);
+      copy.setStackTrace(one.getStackTrace());
+    }
+    return Objects.requireNonNull(copy);
   }
 
   public static boolean hasSafeMessage(Throwable thrown) {

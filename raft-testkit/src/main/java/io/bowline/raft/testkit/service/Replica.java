@@ -28,6 +28,13 @@ public interface Replica<C, R> extends StateMachine<C, R> {
   /// @throws AssertionError if an invariant is violated; this or any other exception fails the run
   default void checkInvariant() {}
 
+  /// Returns the state machine under test.
+  ///
+  /// @return the machine that this replica wraps, or else this replica
+  default StateMachine<?, ?> machine() {
+    return this;
+  }
+
   /// Simulates a restart of a [io.bowline.raft.DurableState]: returns a replica that holds only the
   /// transactions that this one committed. The process may have died during `apply` or `restore`.
   ///

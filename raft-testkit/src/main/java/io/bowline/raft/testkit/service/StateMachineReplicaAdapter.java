@@ -59,6 +59,11 @@ final class StateMachineReplicaAdapter<C, R, M extends StateMachine<C, R>>
   }
 
   @Override
+  public StateMachine<?, ?> machine() {
+    return machine;
+  }
+
+  @Override
   public void checkInvariant() {
     invariant.accept(machine);
   }

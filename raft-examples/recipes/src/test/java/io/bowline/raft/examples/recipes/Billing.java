@@ -17,6 +17,7 @@ import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.Objects;
+import java.util.stream.Collectors;
 
 /// Charges each customer monthly, on a calendar date (docs/guide/calls.md).
 final class Billing {
@@ -37,8 +38,10 @@ final class Billing {
       return start.plusMonths(months);
     }
 
-    Instant midnightOf(LocalDate date) {
-      return date.atStartOfDay().toInstant(zone);
+    /// Gives each customer a time of day, because timers for one instant delay all commands.
+    Instant timeOn(LocalDate date, String customer) {
+      int second = Math.floorMod(customer.hashCode(), 86_400);
+      return date.atStartOfDay().toInstant(zone).plusSeconds(second);
     }
   }
 
@@ -49,7 +52,15 @@ final class Billing {
   enum Status {
     OPEN,
     PAID,
-    UNPAID
+    UNPAID,
+    /// The gateway never answered, so a person must find out whether the customer has paid.
+    UNKNOWN
+  }
+
+  enum Answer {
+    PAID,
+    DECLINED,
+    UNKNOWN
   }
 
   record Charge(Invoice invoice, int attempt, long cents) {}
@@ -66,8 +77,8 @@ final class Billing {
       Table.of("bills", INVOICES, JacksonCodec.stable(Bill.class));
   static final DateTable<String> DUE = DateTable.of("due", KeyCodec.utf8());
   static final DateTable<Invoice> RETRIES = DateTable.of("retries", INVOICES);
-  static final CallTable<Charge, Boolean> CHARGES =
-      CallTable.of("charges", JacksonCodec.stable(Charge.class), Codec.bool());
+  static final CallTable<Charge, Answer> CHARGES =
+      CallTable.of("charges", JacksonCodec.stable(Charge.class), JacksonCodec.stable(Answer.class));
 
   /// Replies whether the customer is new.
   static final CommandType<Signup, Boolean> SUBSCRIBE =
@@ -76,19 +87,27 @@ final class Billing {
   static final QueryType<String, String> STATEMENT =
       QueryType.of("statement", Codec.utf8(), Codec.utf8());
 
+  /// Takes the last key of the previous page, or the empty string. Replies with one line a charge.
+  static final QueryType<String, String> STUCK = QueryType.of("stuck", Codec.utf8(), Codec.utf8());
+
   static final RocksService SERVICE =
       RocksService.of(PLANS, BILLS)
           .command(SUBSCRIBE, Billing::subscribe)
           .timers(DUE, Billing::renew)
           .timers(RETRIES, Billing::charge)
           .calls(CHARGES, Billing::settle)
-          .scan(STATEMENT, Billing::statement);
+          .scan(STATEMENT, Billing::statement)
+          .scan(STUCK, Billing::stuckCharges);
 
   private Billing() {}
 
-  static CallPerformer<Charge, Boolean> charger(Gateway gateway) {
-    return CHARGES.by(
-        (key, charge) -> gateway.charge(key, charge.invoice().customer(), charge.cents()));
+  static CallPerformer<Charge, Answer> charger(Gateway gateway) {
+    return CHARGES
+        .by((key, charge) -> {
+          boolean isPaid = gateway.charge(key, charge.invoice().customer(), charge.cents());
+          return isPaid ? Answer.PAID : Answer.DECLINED;
+        })
+        .givingUpAfter(100, _ -> Answer.UNKNOWN);
   }
 
   static boolean subscribe(Signup in, RocksTransaction tx) {
@@ -106,7 +125,7 @@ final class Billing {
     charge(new Invoice(customer, plan.dueDate()), tx);
     Plan next = new Plan(plan.start(), plan.zone(), plan.months() + 1);
     tx.put(PLANS, customer, next);
-    DUE.schedule(tx, customer, next.midnightOf(next.dueDate()));
+    DUE.schedule(tx, customer, next.timeOn(next.dueDate(), customer));
   }
 
   static void charge(Invoice invoice, RocksTransaction tx) {
@@ -117,15 +136,29 @@ final class Billing {
     CHARGES.start(tx, key, new Charge(invoice, attempt, 990));
   }
 
-  static void settle(Charge charge, boolean isPaid, RocksTransaction tx) {
+  static void settle(Charge charge, Answer answer, RocksTransaction tx) {
     Invoice invoice = charge.invoice();
-    if (isPaid || charge.attempt() == MAX_ATTEMPTS) {
-      tx.put(BILLS, invoice, new Bill(charge.attempt(), isPaid ? Status.PAID : Status.UNPAID));
-    } else {
+    Status status =
+        switch (answer) {
+          case PAID -> Status.PAID;
+          case DECLINED -> charge.attempt() < MAX_ATTEMPTS ? Status.OPEN : Status.UNPAID;
+          case UNKNOWN -> Status.UNKNOWN; // A new charge could be the second payment.
+        };
+    tx.put(BILLS, invoice, new Bill(charge.attempt(), status));
+    if (status == Status.OPEN) {
       Plan plan = tx.get(PLANS, invoice.customer()).orElseThrow();
-      RETRIES.schedule(
-          tx, invoice, plan.midnightOf(invoice.date().plusDays(3L * charge.attempt())));
+      LocalDate date = invoice.date().plusDays(3L * charge.attempt());
+      RETRIES.schedule(tx, invoice, plan.timeOn(date, invoice.customer()));
     }
+  }
+
+  static String stuckCharges(RocksView view, String afterKey) {
+    return CHARGES
+        .pending(view, afterKey)
+        .filter(call -> call.failedAttempts() >= 3 || call.isHandlerFailing())
+        .limit(100)
+        .map(call -> call.key() + " failures=" + call.failedAttempts())
+        .collect(Collectors.joining("\n"));
   }
 
   static String statement(RocksView view, String customer) {

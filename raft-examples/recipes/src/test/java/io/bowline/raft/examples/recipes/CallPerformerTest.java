@@ -124,48 +124,44 @@ class CallPerformerTest {
   }
 
   @Test
-  void attemptThatIgnoresItsTimeoutOverlapsTheNextAndSettlesNothingMore() throws Exception {
+  void attemptThatIgnoresItsTimeoutIsReportedAndItsLateResultCounts() throws Exception {
     var attempts = new AtomicInteger();
     var release = new Semaphore(0);
     var wasInterrupted = new AtomicBoolean();
     var performer =
         JOBS.by((_, _) -> {
-          if (attempts.incrementAndGet() == 1) {
-            release.acquireUninterruptibly();
-            wasInterrupted.set(Thread.interrupted());
-          }
+          attempts.incrementAndGet();
+          release.acquireUninterruptibly();
+          wasInterrupted.set(Thread.interrupted());
           return "";
         });
     try (var nodes = cluster(1, performer.withTimeout(Duration.ofMillis(100)))) {
       start(nodes, 1);
-      awaitDone(nodes, 1);
+      assertThat(awaitFailure(nodes).lastError()).contains("have not returned");
       release.release();
-      awaitThat(wasInterrupted::get);
-      start(nodes, 1);
 
-      awaitDone(nodes, 2);
+      awaitDone(nodes, 1);
+      assertThat(wasInterrupted).isTrue();
+      assertThat(attempts).hasValue(1);
     }
   }
 
   @Test
   void failingCallsAreReportedWithoutTheirKeysUntilTheySucceed() throws Exception {
-    var mode = new AtomicInteger();
+    var isDown = new AtomicBoolean(true);
     var performer =
-        JOBS.by((key, _) ->
-            switch (mode.get()) {
-              case 0 -> throw new IOException("cannot send " + key);
-              case 1 -> "x".repeat(5 << 20);
-              default -> "";
-            });
+        JOBS.by((key, _) -> {
+          if (isDown.get()) {
+            throw new IOException("cannot send " + key);
+          }
+          return "";
+        });
     try (var nodes = cluster(1, performer)) {
       start(nodes, 1);
       assertThat(awaitFailure(nodes).work()).isEqualTo("call jobs");
       assertThat(awaitFailure(nodes).lastError()).contains("IOException").doesNotContain("secret");
 
-      mode.set(1);
-      awaitThat(() -> awaitFailure(nodes).lastError().contains("the result is too large"));
-
-      mode.set(2);
+      isDown.set(false);
       awaitDone(nodes, 1);
       awaitThat(() -> failures(nodes).isEmpty());
     }

@@ -77,12 +77,15 @@ public final class GeneratorModel<C, R> {
           "only a simulation can call a generator from withModel: pass it to asking, querying or"
               + " reading");
     }
-    return CURRENT.get().catchUp();
+    return CURRENT.get().latestState("a generator uses withModel");
   }
 
-  private Object catchUp() {
+  /// Returns the state after the last command.
+  ///
+  /// @param use says why the state is needed, for the error if the model has none
+  public Object latestState(String use) {
     if (model == null) {
-      throw QueryModel.noSingleState(service.model(), "a generator uses withModel");
+      throw QueryModel.noSingleState(service.model(), use);
     }
     Object latest = state == null ? model.initial() : state;
     while (!pending.isEmpty()) {
