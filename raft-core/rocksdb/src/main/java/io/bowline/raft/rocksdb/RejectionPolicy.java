@@ -127,8 +127,8 @@ final class RejectionPolicy {
   /// @param subject describes the command type or the single timer in the log
   String rejectOrThrow(Exception thrown, String handler, String subject, RocksTransaction tx)
       throws Exception {
-    Rejection forced = tx.limitExceeded;
-    tx.limitExceeded = null;
+    Rejection forced = tx.forcedRejection;
+    tx.forcedRejection = null;
     RocksView.DecodingFailure undecodable = tx.decodingFailure;
     // Kotlin and Scala handlers throw checked exceptions too. rejectingExceptions() must not
     // cover those, because members of an earlier release halt on them.

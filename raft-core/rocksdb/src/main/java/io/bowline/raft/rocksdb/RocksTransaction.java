@@ -174,9 +174,9 @@ public final class RocksTransaction extends RocksView {
           new IllegalStateException(problem + ", which other replicas may not meet", cause));
     }
     check(tables -> tables.failIfTest(problem, cause));
-    limitExceeded = new Rejection(CHANGED_VALUE);
-    limitExceeded.initCause(TableChecker.describeChange(problem, cause));
-    return limitExceeded;
+    forcedRejection = new Rejection(CHANGED_VALUE);
+    forcedRejection.initCause(TableChecker.describeChange(problem, cause));
+    return forcedRejection;
   }
 
   private void write(byte[] key, Optional<byte[]> value) {
@@ -222,12 +222,12 @@ public final class RocksTransaction extends RocksView {
 
   /// Sessions store the reason on every replica, so its text must never change.
   private Rejection exceedLimit(String problem) {
-    limitExceeded = new Rejection(problem + ": split the work into several commands");
-    return limitExceeded;
+    forcedRejection = new Rejection(problem + ": split the work into several commands");
+    return forcedRejection;
   }
 
-  /// Runs a handler with limits on its writes and reads. This method throws a [#limitExceeded] even
-  /// if the handler caught it, and the caller must clear that field.
+  /// Runs a handler with limits on its writes and reads. This method throws a [#forcedRejection]
+  /// even if the handler caught it, and the caller must clear that field.
   <T> T runLimited(Object name, Limits handlerLimits, Supplier<T> body) {
     handler = name;
     limits = handlerLimits;

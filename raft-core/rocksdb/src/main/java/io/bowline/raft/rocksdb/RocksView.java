@@ -64,7 +64,7 @@ public sealed class RocksView permits RocksTransaction {
 
   /// Set once the running handler has exceeded a limit or written a value that would change, so
   /// that it cannot continue.
-  @Nullable Rejection limitExceeded;
+  @Nullable Rejection forcedRejection;
 
   private boolean finished;
 
@@ -328,8 +328,8 @@ public sealed class RocksView permits RocksTransaction {
     if (failure != null) {
       throw failure;
     }
-    if (limitExceeded != null) {
-      throw limitExceeded;
+    if (forcedRejection != null) {
+      throw forcedRejection;
     }
     if (cancelled.getAsBoolean()) {
       throw new CancellationException("the read was cancelled");
