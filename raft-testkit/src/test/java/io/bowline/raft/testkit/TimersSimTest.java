@@ -391,6 +391,29 @@ class TimersSimTest {
   }
 
   @Test
+  void eachStartOfANodeCreatesItsOwnTask() {
+    List<Object> startedTasks = new ArrayList<>();
+    class Publisher implements LeaderTask<String, Long> {
+      @Override
+      public AutoCloseable start(Leadership<String, Long> leadership) {
+        startedTasks.add(this);
+        return () -> {};
+      }
+    }
+    SimulatedCluster cluster = SimulatedCluster.of(1);
+    var leases = cluster.serve(service(Leases::new).whileLeader(Publisher::new));
+    leases.read("count");
+    NodeId node = cluster.leader();
+
+    cluster.crash(node);
+    cluster.restart(node);
+    leases.read("count");
+    cluster.settle();
+
+    assertThat(startedTasks).hasSize(2).doesNotHaveDuplicates();
+  }
+
+  @Test
   void refusesATaskThatNeedsAThread() {
     assertThatThrownBy(() -> service(Leases::new).whileLeader(LeaderTask.onThread("t", _ -> {})))
         .hasMessageContaining("cannot run a task from LeaderTask.onThread");
