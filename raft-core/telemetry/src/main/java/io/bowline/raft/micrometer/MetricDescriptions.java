@@ -90,7 +90,7 @@ final class MetricDescriptions {
               "Bytes that the database still has to compact"),
           Map.entry(
               "bowline.database.handler.exceptions",
-              "Handlers that threw or exceeded a read or write limit since the database was opened"),
+              "Handlers that threw, exceeded a read or write limit, or wrote a value that would read back changed, since the database was opened"),
           Map.entry(
               "bowline.database.undeclared.tables",
               "Undeclared tables that the service has used since the database was opened"),
