@@ -30,7 +30,7 @@ final class SimulatedMachine {
   final SimulatedDisk disk;
   private final Simulation simulation;
   private final SimulatedNetwork network;
-  private final SimulatedClock clock;
+  final SimulatedClock clock;
   private @Nullable HostProcess process;
   private int startCount;
 

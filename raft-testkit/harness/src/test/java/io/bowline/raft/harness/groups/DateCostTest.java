@@ -130,6 +130,13 @@ class DateCostTest {
       return firstWriteNanos;
     }
 
+    List<String> failingWorkOfFirstHost() {
+      simulation.run(Duration.ofSeconds(3));
+      var status = nodes.getFirst().status();
+      simulation.run(Duration.ofSeconds(1));
+      return status.resultNow().service().failures().stream().map(one -> one.work()).toList();
+    }
+
     long clockRequestsInTenSeconds() {
       clockRequests = 0;
       simulation.run(Duration.ofSeconds(10));
@@ -151,6 +158,17 @@ class DateCostTest {
     assertThat(new Hosts().start(1, true).clockRequestsInTenSeconds()).isBetween(54L, 66L);
     assertThat(new Hosts().start(20, true).clockRequestsInTenSeconds()).isBetween(54L, 66L);
     assertThat(new Hosts().start(1, false).clockRequests).isZero();
+  }
+
+  @Test
+  void hostReportsItsClockFromOneSecondOff() throws Exception {
+    Hosts hosts = new Hosts().start(1, true);
+
+    hosts.machines.getFirst().clock.shiftWallClock(900);
+    assertThat(hosts.failingWorkOfFirstHost()).isEmpty();
+
+    hosts.machines.getFirst().clock.shiftWallClock(200);
+    assertThat(hosts.failingWorkOfFirstHost()).containsExactly("clock");
   }
 
   @Test
