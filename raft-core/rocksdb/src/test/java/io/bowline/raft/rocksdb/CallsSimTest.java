@@ -116,7 +116,7 @@ class CallsSimTest {
   }
 
   @Tag("slow")
-  @SimTest(seeds = 1, nodes = 1, clients = 1, schedule = "# no faults")
+  @SimTest(seeds = 1, nodes = 1, clients = 1, schedule = "# no faults", shrinking = 0)
   void resultThatDoesNotEncodeIsNamedAsTheCause(SimCluster cluster) {
     Codec<Long> broken = Codec.of(number -> new byte[Math.toIntExact(number)], _ -> 0L);
     CallPerformer<Long, Long> performer =

@@ -269,7 +269,7 @@ class BillingTest {
   }
 
   @Tag("slow")
-  @SimTest(seeds = 1, nodes = 3, clients = 1)
+  @SimTest(seeds = 1, nodes = 3, clients = 1, shrinking = 0)
   void givingUpAsDeclinedChargesTwice(SimCluster cluster) {
     var careless =
         modelled(Billing.SERVICE)
@@ -283,7 +283,7 @@ class BillingTest {
   }
 
   @Tag("slow")
-  @SimTest(seeds = 1, nodes = 3, clients = 1)
+  @SimTest(seeds = 1, nodes = 3, clients = 1, shrinking = 0)
   void retryThatStartsNoCallFailsTheRun(SimCluster cluster) {
     RocksService idle =
         RocksService.of(Billing.PLANS, Billing.BILLS)
@@ -308,7 +308,7 @@ class BillingTest {
   }
 
   @Tag("slow")
-  @SimTest(seeds = 1, nodes = 3, clients = 1)
+  @SimTest(seeds = 1, nodes = 3, clients = 1, shrinking = 0)
   void keyWithTheIdOfAProcessChargesTwice(SimCluster cluster) {
     var careless =
         modelled(Billing.SERVICE)
