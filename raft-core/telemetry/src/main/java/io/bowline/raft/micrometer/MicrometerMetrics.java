@@ -65,7 +65,7 @@ public final class MicrometerMetrics implements RaftMetrics {
   /// Creates a binder for registries that choose their own time unit, such as OTLP's, which
   /// defaults to milliseconds. Timer names omit `.seconds`, counter names omit `.total`, and sizes
   /// declare the base unit `bytes`. A Prometheus registry exports the same names either way, except
-  /// that the gauge `bowline_archive_timestamp_seconds` loses its suffix.
+  /// that a gauge, such as `bowline_archive_timestamp_seconds`, loses that suffix.
   public static MicrometerMetrics withUnitNeutralNames(MeterRegistry registry) {
     return new MicrometerMetrics(registry, true);
   }

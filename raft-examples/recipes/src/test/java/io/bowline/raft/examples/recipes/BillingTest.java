@@ -46,6 +46,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -120,7 +121,6 @@ class BillingTest {
   static final class FakeGateway implements Billing.Gateway {
     private final Map<String, Boolean> answers = new HashMap<>();
     private final Map<String, Integer> paymentsByInvoice = new TreeMap<>();
-    private int processes;
 
     @Override
     public synchronized boolean charge(String key, String customer, long cents) {
@@ -301,8 +301,7 @@ class BillingTest {
         .hasMessageContainingAll("CALLS_STARTED", "lacks the calls [c", "/2");
   }
 
-  private static CallPerformer<Charge, Answer> chargerWithProcessId(FakeGateway gateway) {
-    int process = gateway.processes++;
+  private static CallPerformer<Charge, Answer> chargerWithProcessId(FakeGateway gateway, int process) {
     return Billing.charger(
         (key, customer, cents) -> gateway.charge(key + "-" + process, customer, cents));
   }
@@ -310,9 +309,10 @@ class BillingTest {
   @Tag("slow")
   @SimTest(seeds = 1, nodes = 3, clients = 1, shrinking = 0)
   void keyWithTheIdOfAProcessChargesTwice(SimCluster cluster) {
+    var processes = new AtomicInteger();
     var careless =
         modelled(Billing.SERVICE)
-            .performing(FakeGateway::new, FakeGateway::check, BillingTest::chargerWithProcessId);
+            .performing(FakeGateway::new, FakeGateway::check, gateway -> chargerWithProcessId(gateway, processes.incrementAndGet()));
 
     assertThatThrownBy(() -> cluster.run(careless))
         .hasMessageContainingAll("FAKE_SYSTEM", "payments of c");

@@ -25,7 +25,7 @@ public final class StartedCallCheck {
               replica.pendingKeys(table).stream().filter(key -> !missing.remove(key)).toList();
           if (!missing.isEmpty() || !unexpected.isEmpty()) {
             String problem =
-                "after %s at %d, call table '%s' lacks the calls %s, and has the unexpected calls %s"
+                "after %s at %s, call table '%s' lacks the calls %s, and has the unexpected calls %s"
                     .formatted(
                         printable(command),
                         index,
