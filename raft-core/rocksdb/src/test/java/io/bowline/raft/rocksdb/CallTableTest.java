@@ -17,6 +17,7 @@ import io.bowline.raft.runtime.call.CallStore.ReadyCall;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -142,6 +143,18 @@ class CallTableTest {
     applyAtFeatureLevel(mails, 5, failure.toCommand().toCommand());
 
     assertThat(mails.inspect(MAILS.retries::nextDeadline).orElseThrow()).isEqualTo(1_234_000_000);
+  }
+
+  @Test
+  void failuresKeepTheirStoredBytes() {
+    String prefix = "00016d" + "00016b" + "0000000000000007" + "00000003";
+
+    assertThat(hex(new CallOutcome("m", "k", 7, 3, null))).isEqualTo(prefix + "00");
+    assertThat(hex(new CallOutcome("m", "k", 7, 3, null, 258))).isEqualTo(prefix + "0200000102");
+  }
+
+  private static String hex(CallOutcome outcome) {
+    return HexFormat.of().formatHex(Codec.bytes().decode(outcome.toCommand().payload().view()));
   }
 
   /// Starts a call that is ready, one that backs off, and one whose handler has thrown.

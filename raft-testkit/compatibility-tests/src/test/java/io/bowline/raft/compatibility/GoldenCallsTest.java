@@ -29,7 +29,9 @@ class GoldenCallsTest {
     "6e9b7a4d-services, calls-group, GROUP, false",
     "6e9b7a4d-services, calls-group, GROUP, true",
     "6e9b7a4d-services, calls-host, HOST, false",
-    "6e9b7a4d-services, calls-host, HOST, true"
+    "6e9b7a4d-services, calls-host, HOST, true",
+    "level-5-services, calls-group, GROUP, false",
+    "level-5-services, calls-host, HOST, true"
   })
   void eachPendingCallResumesInItsState(
       String archive, String folder, Layout layout, boolean replaysLog, @TempDir Path root)

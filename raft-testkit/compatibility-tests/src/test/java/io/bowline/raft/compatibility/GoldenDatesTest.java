@@ -27,7 +27,9 @@ class GoldenDatesTest {
     "6e9b7a4d-services, dates-group, GROUP, false",
     "6e9b7a4d-services, dates-group, GROUP, true",
     "6e9b7a4d-services, dates-host, HOST, false",
-    "6e9b7a4d-services, dates-host, HOST, true"
+    "6e9b7a4d-services, dates-host, HOST, true",
+    "level-5-services, dates-group, GROUP, false",
+    "level-5-services, dates-host, HOST, true"
   })
   void datesReadBackAndPendingTimerFiresOnce(
       String archive, String folder, Layout layout, boolean replaysLog, @TempDir Path root)

@@ -301,7 +301,8 @@ class BillingTest {
         .hasMessageContainingAll("CALLS_STARTED", "lacks the calls [c", "/2");
   }
 
-  private static CallPerformer<Charge, Answer> chargerWithProcessId(FakeGateway gateway, int process) {
+  private static CallPerformer<Charge, Answer> chargerWithProcessId(
+      FakeGateway gateway, int process) {
     return Billing.charger(
         (key, customer, cents) -> gateway.charge(key + "-" + process, customer, cents));
   }
@@ -312,7 +313,10 @@ class BillingTest {
     var processes = new AtomicInteger();
     var careless =
         modelled(Billing.SERVICE)
-            .performing(FakeGateway::new, FakeGateway::check, gateway -> chargerWithProcessId(gateway, processes.incrementAndGet()));
+            .performing(
+                FakeGateway::new,
+                FakeGateway::check,
+                gateway -> chargerWithProcessId(gateway, processes.incrementAndGet()));
 
     assertThatThrownBy(() -> cluster.run(careless))
         .hasMessageContainingAll("FAKE_SYSTEM", "payments of c");
