@@ -14,19 +14,25 @@ import java.util.Objects;
 /// ```
 public final class RetryAfterException extends Exception {
   private static final long serialVersionUID = 1;
+
+  /// A header's date can be in the past, and an immediate retry would meet the same refusal.
+  private static final Duration MIN_DELAY = Duration.ofSeconds(1);
+
   private static final Duration MAX_DELAY = Duration.ofDays(1);
 
-  /// From zero to a day.
+  /// From a second to a day.
   private final Duration delay;
 
   /// Creates the exception.
   ///
   /// @param delay the least time until the next attempt. The other system chooses it, so any value
-  ///   is accepted: a negative one counts as zero, and one above a day as a day
+  ///   is accepted: one below a second counts as a second, and one above a day as a day
   public RetryAfterException(Duration delay) {
     super("retry after " + Objects.requireNonNull(delay, "delay"));
     this.delay =
-        delay.isNegative() ? Duration.ZERO : delay.compareTo(MAX_DELAY) > 0 ? MAX_DELAY : delay;
+        delay.compareTo(MIN_DELAY) < 0
+            ? MIN_DELAY
+            : delay.compareTo(MAX_DELAY) > 0 ? MAX_DELAY : delay;
   }
 
   /// Returns the delay, rounded up.

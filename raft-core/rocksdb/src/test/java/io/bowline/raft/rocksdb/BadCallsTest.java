@@ -311,6 +311,41 @@ class BadCallsTest {
             assertThat(times.getLast() - times.getFirst()).isBetween(delay, delay + 1_000));
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {0, -3})
+  void namedDelayThatHasPassedRepeatsTheCallOnceASecond(int seconds) {
+    open(
+        performer((_, _) -> {
+          throw new RetryAfterException(ofSeconds(seconds));
+        }));
+    cluster.start("order", 1, 0);
+    cluster.letPass(Duration.ofMillis(4_500));
+
+    assertThat(attemptCount()).isEqualTo(5);
+  }
+
+  @Test
+  void olderCallWithALongDelayDoesNotHideACallThatKeepsFailing() {
+    open(
+        performer((key, request) -> {
+          if (key.startsWith("throttled")) {
+            throw new RetryAfterException(ofDays(1));
+          }
+          return failWhileDown(key, request);
+        }));
+    cluster.start("throttled", 1, 0);
+    cluster.start("bad", 1, 0);
+    cluster.letPass(ofSeconds(10));
+    millisOfAGoodCall();
+    cluster.letPass(Duration.ofMillis(200));
+    assertThat(leadersErrors()).contains("IOException");
+
+    isDown = false;
+    cluster.await(() -> cluster.pendingCount() == 1);
+    cluster.letPass(ofSeconds(1));
+    assertThat(leadersErrors()).isEmpty();
+  }
+
   @Test
   void backOffIsSpreadBetweenHalfAndAllOfItsLength() {
     open(performer(this::failWhileDown));

@@ -29,6 +29,10 @@ public final class CallFailureReporter {
   private String lastError = "";
   private boolean hasLastAttemptFailed;
 
+  /// The key of a call that has failed persistently in this term. It need not be the oldest failed
+  /// call, which may have failed only once, with a long delay.
+  private @Nullable String persistentKey;
+
   /// The error that the node's status shows, or null if the next one must be recorded.
   private @Nullable String reported;
 
@@ -52,6 +56,7 @@ public final class CallFailureReporter {
   public void onTermChanged() {
     lastError = "attempts failed on an earlier leader";
     hasLastAttemptFailed = false;
+    persistentKey = null;
     unusableResult = null;
     show(null);
   }
@@ -63,7 +68,10 @@ public final class CallFailureReporter {
   /// Reports an attempt that has thrown.
   ///
   /// @param error holds none of the application's text
-  public void onFailed(Throwable cause, String error, boolean isGivenUp) {
+  public void onFailed(ReadyCall call, Throwable cause, String error, boolean isGivenUp) {
+    if (persistentKey == null && call.attempt() >= PERSISTENT_FAILURES) {
+      persistentKey = call.key();
+    }
     lastError = error;
     hasLastAttemptFailed = true;
     reported = null;
@@ -117,9 +125,12 @@ public final class CallFailureReporter {
     if (oldest.isHandlerFailing()) {
       return "the handler of a result threw, and runs again every minute (see the server's log)";
     }
+    if (persistentKey != null && store.failedAttempts(table, persistentKey) < PERSISTENT_FAILURES) {
+      persistentKey = null;
+    }
     // A busy service always has some call that failed once, which must not raise an alert.
     int limit = hasLastAttemptFailed ? 1 : PERSISTENT_FAILURES;
-    return oldest.failedAttempts() >= limit ? lastError : null;
+    return persistentKey != null || oldest.failedAttempts() >= limit ? lastError : null;
   }
 
   private boolean hasUnusableResult(Predicate<ReadyCall> isParked) {

@@ -46,6 +46,9 @@ public interface CallStore {
   /// Returns [FailedCall#NONE] if no pending call of the table has failed.
   FailedCall oldestFailedCall(String table);
 
+  /// Returns how many attempts of a call have failed, or 0 if it is not pending.
+  int failedAttempts(String table, String key);
+
   /// For tests: returns the keys of all pending calls of a table.
   List<String> pendingKeys(String table);
 
