@@ -26,6 +26,7 @@ import java.util.Collection;
 import java.util.Currency;
 import java.util.Date;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -53,6 +54,7 @@ import org.jspecify.annotations.Nullable;
 /// unordered collection is a multiset. The row passes if the two images are equal. The verdict
 /// therefore depends on no `equals` or `hashCode` of the application, on no iteration order of a
 /// set or a map, and on no JSON text. A shortage of heap or stack is an [Error], never a verdict.
+/// Most rows pass [#matches], which reaches the same verdict without building whole images.
 ///
 /// An instance serves one comparison on one thread.
 final class RowComparison {
@@ -208,9 +210,73 @@ final class RowComparison {
   }
 
   private @Nullable String compare(Object written, Object copy, Class<?> declared) {
+    if (matches(written, copy, declared, 0)) {
+      return null;
+    }
     Object before = image(written, declared, 0);
     Object after = image(copy, declared, 0);
     return Objects.equals(before, after) ? null : locate(before, after, "the value");
+  }
+
+  /// Returns true only if the two images are equal, and false if in doubt. It walks both sides
+  /// together, because the images of a large row need several times as much heap as the row.
+  private boolean matches(
+      @Nullable Object one, @Nullable Object other, Class<?> declared, int depth) {
+    if (one == null || other == null || VALUES.contains(one.getClass())) {
+      return Objects.equals(one, other);
+    }
+    if (depth > MAX_DEPTH) {
+      return false;
+    }
+    Layout layout = layouts.get(one.getClass());
+    if (layout != null && layout.isComplete && one.getClass() == other.getClass()) {
+      for (Part part : layout.parts) {
+        Function<Object, @Nullable Object> getter = part.getter();
+        if (!matches(getter.apply(one), getter.apply(other), part.declared(), depth + 1)) {
+          return false;
+        }
+      }
+      return true;
+    }
+    if (layout == null
+        && !layouts.containsKey(other.getClass())
+        && StateComparison.hasComparator(one) == StateComparison.hasComparator(other)) {
+      if (one instanceof Collection<?> all && other instanceof Collection<?> copy) {
+        if (kindOf(all) == kindOf(copy) && matchInOrder(all, copy, depth)) {
+          return true;
+        }
+      } else if (one instanceof Map<?, ?> map && other instanceof Map<?, ?> copy) {
+        return matchInOrder(map.keySet(), copy.keySet(), depth)
+            ? matchInOrder(map.values(), copy.values(), depth)
+            : !isOrdered(map, declared) && matchByKey(map, copy, depth);
+      } else if (one instanceof Optional<?> optional && other instanceof Optional<?> copy) {
+        return matches(optional.orElse(null), copy.orElse(null), Object.class, depth);
+      }
+    }
+    return Objects.equals(image(one, declared, depth), image(other, declared, depth));
+  }
+
+  private boolean matchInOrder(Collection<?> all, Collection<?> copy, int depth) {
+    Iterator<?> others = copy.iterator();
+    for (Object element : all) {
+      if (!others.hasNext() || !matches(element, others.next(), Object.class, depth + 1)) {
+        return false;
+      }
+    }
+    return !others.hasNext();
+  }
+
+  private boolean matchByKey(Map<?, ?> map, Map<?, ?> copy, int depth) {
+    Map<@Nullable Object, @Nullable Object> unpaired = HashMap.newHashMap(copy.size());
+    copy.forEach((key, value) -> unpaired.put(image(key, Object.class, depth + 1), value));
+    for (Map.Entry<?, ?> entry : map.entrySet()) {
+      Object key = image(entry.getKey(), Object.class, depth + 1);
+      if (!unpaired.containsKey(key)
+          || !matches(entry.getValue(), unpaired.remove(key), Object.class, depth + 1)) {
+        return false;
+      }
+    }
+    return map.size() == copy.size();
   }
 
   /// @param declared the type of the field that holds the value, or `Object` for an element
@@ -277,11 +343,18 @@ final class RowComparison {
     return all.hiddenFields.isEmpty() ? fields(value, all, depth) : OPAQUE;
   }
 
+  private static Kind kindOf(Collection<?> all) {
+    return all instanceof Set
+        ? Kind.SET
+        : all instanceof PriorityQueue ? Kind.PRIORITY_QUEUE : Kind.SEQUENCE;
+  }
+
+  private static boolean isOrdered(Map<?, ?> map, Class<?> declared) {
+    return StateComparison.hasComparator(map) || SequencedMap.class.isAssignableFrom(declared);
+  }
+
   private Object elements(Collection<?> all, Class<?> declared, int depth) {
-    Kind kind =
-        all instanceof Set
-            ? Kind.SET
-            : all instanceof PriorityQueue ? Kind.PRIORITY_QUEUE : Kind.SEQUENCE;
+    Kind kind = kindOf(all);
     boolean hasComparator = StateComparison.hasComparator(all);
     boolean promisesOrder =
         SequencedCollection.class.isAssignableFrom(declared) || declared == Queue.class;
@@ -305,7 +378,7 @@ final class RowComparison {
 
   private Object entries(Map<?, ?> map, Class<?> declared, int depth) {
     boolean hasComparator = StateComparison.hasComparator(map);
-    boolean isOrdered = hasComparator || SequencedMap.class.isAssignableFrom(declared);
+    boolean isOrdered = isOrdered(map, declared);
     List<@Nullable Object> order = new ArrayList<>();
     // Several keys can have one image, so each image has a multiset of values.
     Map<@Nullable Object, Map<@Nullable Object, Integer>> values = HashMap.newHashMap(map.size());

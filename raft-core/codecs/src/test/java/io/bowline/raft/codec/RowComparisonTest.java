@@ -9,8 +9,11 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.annotation.JsonSerialize;
 import com.fasterxml.jackson.databind.util.StdConverter;
+import com.sun.management.ThreadMXBean;
+import io.bowline.raft.codec.RowComparison.Layout;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.validation.LossyWrites;
+import java.lang.management.ManagementFactory;
 import java.lang.module.ModuleFinder;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
@@ -19,6 +22,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -257,6 +261,34 @@ class RowComparisonTest {
     keys.put("half\uD83D", 1L);
 
     assertThat(changedField(JacksonCodec.of(Counts.class), new Counts(keys), false)).isNull();
+  }
+
+  record Large(Map<String, Long> byName, List<Name> names) {}
+
+  @Test
+  void equalRowIsComparedInLittleHeap() {
+    int size = 20_000;
+    Large row = new Large(new HashMap<>(), new ArrayList<>());
+    for (long i = 0; i < size; i++) {
+      row.byName().put("user" + i, i);
+      row.names().add(new Name("user" + i));
+    }
+    Large copy = new Large(new TreeMap<>(row.byName()), List.copyOf(row.names()));
+    var comparison =
+        new RowComparison(
+            Map.of(
+                Large.class,
+                Layout.ofFields(Large.class),
+                Name.class,
+                Layout.ofFields(Name.class)));
+    var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+
+    long before = threads.getCurrentThreadAllocatedBytes();
+    String changed = comparison.changedField(row, copy, Large.class, false);
+    long allocated = threads.getCurrentThreadAllocatedBytes() - before;
+
+    assertThat(changed).isNull();
+    assertThat(allocated / size).as("bytes per entry").isLessThan(200);
   }
 
   @Test
