@@ -141,7 +141,8 @@ public sealed interface Refusal {
       /// The command's handler threw a [Rejection], whose reason is the detail.
       REJECTED,
 
-      /// The command's handler has a bug: it threw another exception, or exceeded a limit.
+      /// The command's handler has a bug: it threw another exception, exceeded a limit, or wrote a
+      /// value that would read back changed.
       HANDLER_FAILED,
 
       /// No command's handler ran, for example because the command is unknown or the caller is

@@ -25,7 +25,7 @@ public final class Reply {
   /// store them, so they never change, and a reply needs no flag that an older node would lack.
   private static final Pattern HANDLER_FAILURE =
       Pattern.compile(
-          "the handler threw an exception; see the server's log"
+          "(the handler threw an exception|a value would read back changed); see the server's log"
               + "|the (writes exceed maxWriteBytes|reads exceed maxReadBytes)=\\d+:"
               + " split the work into several commands");
 

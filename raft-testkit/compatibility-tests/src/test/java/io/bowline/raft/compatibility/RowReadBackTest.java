@@ -19,6 +19,7 @@ import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.Reply;
 import io.bowline.raft.rocksdb.CallTable;
 import io.bowline.raft.rocksdb.KeyCodec;
@@ -116,7 +117,9 @@ class RowReadBackTest {
     try (var state = service(swallowing(write.action())).open(directory)) {
       long empty = state.stateHash();
 
-      assertThat(apply(state, 5).rejection()).contains(REASON);
+      var refusal = (Refusal.Invalid) apply(state, 5).refusal().orElseThrow();
+      assertThat(refusal.detail()).isEqualTo(REASON);
+      assertThat(refusal.kind()).isEqualTo(Refusal.Invalid.Kind.HANDLER_FAILED);
       assertThat(state.stateHash()).isEqualTo(empty);
       assertThat(state.databaseMetrics()).containsEntry("handler.exceptions", 1L);
       assertThat(state.changedRows()).isEmpty();
