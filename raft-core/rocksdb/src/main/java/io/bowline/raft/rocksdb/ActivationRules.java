@@ -56,6 +56,10 @@ final class ActivationRules {
     return date.isSuspended() ? Optional.of(GroupDate.CLOCK_BEHIND) : Optional.empty();
   }
 
+  static boolean holdsAnyId(RocksView view) {
+    return view.get(ACTIVE_ID, "").isPresent();
+  }
+
   private static boolean holdsOtherId(FoundingId id, RocksView view) {
     return !view.get(ACTIVE_ID, "").orElse(id).equals(id);
   }

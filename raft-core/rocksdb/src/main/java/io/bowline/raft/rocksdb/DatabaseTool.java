@@ -4,6 +4,7 @@ import io.bowline.raft.DurableState;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.GroupSettings;
+import io.bowline.raft.runtime.date.Activation;
 import io.bowline.raft.storage.snapshot.BackupFormat;
 import io.bowline.raft.storage.snapshot.SnapshotPace;
 import java.io.BufferedWriter;
@@ -115,7 +116,9 @@ final class DatabaseTool {
         GroupSettings initial =
             hasLevels
                 ? GroupSettings.defaults()
-                    .withLevels(Integer.parseInt(args[2]), Integer.parseInt(args[3]))
+                    .withLevels(
+                        featureLevel(out, state, Integer.parseInt(args[2])),
+                        Integer.parseInt(args[3]))
                 : null;
         // The records alone reveal an incomplete restore, because the snapshots omit them.
         DurableState.backUp(state, null, initial, Path.of(args[1]), progress(out));
@@ -132,6 +135,17 @@ final class DatabaseTool {
       }
       return 1;
     }
+  }
+
+  /// Corrects a level that the state disproves, because the restored group would act at once.
+  private static int featureLevel(PrintStream out, RocksStateMachine<?, ?> state, int given) {
+    if (given >= Activation.FEATURE_LEVEL || !state.inspect(ActivationRules::holdsAnyId)) {
+      return given;
+    }
+    out.printf(
+        "The state shows feature level %d, which replaces the given %d.%n",
+        Activation.FEATURE_LEVEL, given);
+    return Activation.FEATURE_LEVEL;
   }
 
   private static void reportLevels(PrintStream out, Path backup, @Nullable GroupSettings given)

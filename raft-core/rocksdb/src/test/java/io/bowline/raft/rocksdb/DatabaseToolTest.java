@@ -14,6 +14,7 @@ import io.bowline.raft.SnapshotConfig;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
+import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Member;
@@ -22,6 +23,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.SnapshotCompression;
 import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.runtime.date.Activation;
 import io.bowline.raft.storage.directory.Restoration;
 import io.bowline.raft.storage.snapshot.BackupFormat;
 import io.bowline.raft.storage.snapshot.SnapshotPace;
@@ -53,8 +55,16 @@ class DatabaseToolTest {
       Table.of("totals", KeyCodec.utf8(), Codec.int64());
   private static final Table<byte[], String> NOTES =
       Table.of("total", KeyCodec.bytes(), Codec.utf8());
+
+  /// The amount that also stores a bootstrap ID, as a service's first leader does at level 5.
+  private static final int CLAIM = 555;
+
   private static final RocksApplication<Long, Long> ADDER =
       (amount, tx) -> {
+        if (amount == CLAIM) {
+          var claim = new Activation(Activation.Mode.CLAIM, new FoundingId(1, 2), 0);
+          assertThat(ActivationRules.activate(claim, tx)).isEmpty();
+        }
         long total = tx.get(TOTALS, "total").orElse(0L) + amount;
         tx.put(TOTALS, "total", total);
         tx.put(NOTES, "ff".getBytes(UTF_8), "é \"\\n\n\033");
@@ -110,6 +120,14 @@ class DatabaseToolTest {
         .contains("feature level 3 and application level 1", "were ignored");
     assertThat(BackupFormat.verify(new FileDisk(), second).membership().membership().settings())
         .isEqualTo(SETTINGS);
+  }
+
+  @Test
+  void levelThatWouldSkipTheActivationIsRaised() throws Exception {
+    withNode("claimed", node -> add(node, CLAIM));
+
+    assertThat(run(0, root.resolve("claimed/database"), backup, 4, 1))
+        .contains("shows feature level 5", "feature level 5 and application level 1");
   }
 
   @Test
