@@ -375,6 +375,7 @@ public final class JacksonCodec<T> implements Codec<T> {
   /// Decodes as a table does. The first attempt can fail on only some replicas, because of
   /// Jackson's version or its table of names, so only the second one's failure counts.
   private T decodeRow(byte[] json) {
+    RowComparison.requireShallow(json);
     try {
       return decode(ByteBuffer.wrap(json));
     } catch (RuntimeException e) {

@@ -61,6 +61,9 @@ final class RowComparison {
   /// Ends a cycle that a getter hides. Jackson writes at most 1,000 levels.
   private static final int MAX_DEPTH = 1_000;
 
+  /// Jackson overflows a default stack from about 600 levels, which would halt every replica.
+  private static final int MAX_JSON_DEPTH = 256;
+
   /// The classes whose instances are their own images. [AcceptedJson] may grow, but this may not.
   private static final Set<Class<?>> VALUES =
       Set.of(
@@ -194,6 +197,26 @@ final class RowComparison {
   /// @param layouts the classes that [JsonTypeChecker] reaches from the row's type
   RowComparison(Map<Class<?>, Layout> layouts) {
     this.layouts = layouts;
+  }
+
+  /// Throws [IllegalArgumentException] if the JSON nests too deeply to be decoded safely. It counts
+  /// brackets itself, because a parser would cost as much as the decoding.
+  static void requireShallow(byte[] json) {
+    int depth = 0;
+    boolean isInString = false;
+    for (int i = 0; i < json.length; i++) {
+      switch (json[i]) {
+        case '\\' -> i++;
+        case '"' -> isInString = !isInString;
+        case '[', '{' -> depth += isInString ? 0 : 1;
+        case ']', '}' -> depth -= isInString ? 0 : 1;
+        default -> {}
+      }
+      if (depth > MAX_JSON_DEPTH) {
+        throw new IllegalArgumentException(
+            "its JSON nests over " + MAX_JSON_DEPTH + " levels deep: store the parts as rows");
+      }
+    }
   }
 
   /// Returns the name of a field that differs, or null if the row passes.

@@ -292,6 +292,20 @@ class RowComparisonTest {
   }
 
   @Test
+  void rowThatCouldOverflowTheStackIsNotDecoded() {
+    Chain chain = new Chain(Optional.empty());
+    for (int i = 1; i < 256; i++) {
+      chain = new Chain(Optional.of(chain));
+    }
+    Chain tooDeep = new Chain(Optional.of(chain));
+
+    assertThat(changedField(JacksonCodec.stable(Chain.class), chain, false)).isNull();
+    assertThat(changedField(JacksonCodec.stable(String.class), "\"[".repeat(600), false)).isNull();
+    assertThatThrownBy(() -> changedField(JacksonCodec.stable(Chain.class), tooDeep, false))
+        .hasMessageContaining("over 256 levels");
+  }
+
+  @Test
   void deepRowAndHiddenCycleGetAVerdictOnADefaultStack() throws Exception {
     var task =
         new FutureTask<>(() -> {
