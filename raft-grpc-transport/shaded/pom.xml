@@ -85,8 +85,8 @@
     <build><plugins>
       <plugin><groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId>
         <executions><execution><phase>package</phase><goals><goal>attach-artifact</goal></goals><configuration><artifacts>
-          <artifact><file>../target/raft-grpc-transport-${project.version}-sources.jar</file><classifier>sources</classifier></artifact>
-          <artifact><file>../target/raft-grpc-transport-${project.version}-javadoc.jar</file><classifier>javadoc</classifier></artifact>
+          <artifact><file>../transport/target/raft-grpc-transport-${project.version}-sources.jar</file><classifier>sources</classifier></artifact>
+          <artifact><file>../transport/target/raft-grpc-transport-${project.version}-javadoc.jar</file><classifier>javadoc</classifier></artifact>
         </artifacts></configuration></execution></executions></plugin>
     </plugins></build>
   </profile></profiles>

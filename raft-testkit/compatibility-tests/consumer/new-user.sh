@@ -12,7 +12,7 @@ step "clone"
 git clone -q "$root" "$work/bowline"
 cd "$work/bowline"
 step "install"
-mvn -q install -pl raft-core/bom,raft-grpc-transport -am -Dmaven.test.skip -Dmaven.javadoc.skip
+mvn -q install -pl raft-core/bom,raft-grpc-transport/transport -am -Dmaven.test.skip -Dmaven.javadoc.skip
 step "build and test a project of one's own"
 cp -r raft-testkit/compatibility-tests/consumer "$work/store"
 cd "$work/store"

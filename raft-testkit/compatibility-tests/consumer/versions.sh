@@ -6,7 +6,7 @@ set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 [ $# -ge 1 ] || set -- own oldest newest
 echo "installing" >&2
-(cd "$here/../../.." && mvn -q install -pl raft-core/bom,raft-grpc-transport -am -Dmaven.test.skip -Dmaven.javadoc.skip)
+(cd "$here/../../.." && mvn -q install -pl raft-core/bom,raft-grpc-transport/transport -am -Dmaven.test.skip -Dmaven.javadoc.skip)
 
 cd "$here"
 read -r -a jdks <<<"${JDKS:-${JAVA_HOME:-$(dirname "$(dirname "$(readlink -f "$(command -v javac)")")")}}"

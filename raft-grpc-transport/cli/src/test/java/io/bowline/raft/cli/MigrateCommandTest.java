@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Runs `migrate` on data directories that a real cluster wrote in format version 1.
 class MigrateCommandTest {
   private static final Path ARCHIVE =
-      Path.of("../../raft-core/src/test/resources/golden/releases/0dfb439.zip");
+      Path.of("../../raft-core/runtime/src/test/resources/golden/releases/0dfb439.zip");
 
   @TempDir Path root;
 

@@ -50,7 +50,7 @@ final class MessageTargets {
 
   /// Returns the recorded sample of each client message, or of each peer message.
   private static List<byte[]> samples(boolean ofClients) throws IOException {
-    Path file = Path.of("../../raft-grpc-transport/src/test/resources/golden/wire-2.txt");
+    Path file = Path.of("../../raft-grpc-transport/transport/src/test/resources/golden/wire-2.txt");
     return new ArrayList<>(
         Files.readAllLines(file).stream()
             .filter(line -> line.contains("Batch of") == ofClients)

@@ -61,7 +61,7 @@ import java.util.zip.ZipInputStream;
 /// data comes from the golden archives, plus the files that are newer than those.
 final class SampleDirectories {
   private static final Path ARCHIVES =
-      Path.of("../../raft-core/src/test/resources/golden/releases");
+      Path.of("../../raft-core/runtime/src/test/resources/golden/releases");
   private static final Path ROOT = Path.of("/data");
   private static final ClusterId CLUSTER = ClusterId.of("golden");
   private static final GroupId GROUP = GroupId.of("journal");

@@ -120,7 +120,7 @@ class HuntCommandTest {
     Files.writeString(broken, "no result\n");
 
     assertUsageError(
-        "--root=" + temp + " has no raft-core/src/main/java", "--root", temp.toString());
+        "--root=" + temp + " has no raft-core/runtime/src/main/java", "--root", temp.toString());
     assertUsageError("--only=E999: there is no such bug", "--root", ROOT, "--only", "E999");
     assertUsageError("--catalogue=none: there is no folder", "--root", ROOT, "--catalogue", "none");
     assertUsageError("name another file", "--root", ROOT, "--results", broken.toString());

@@ -34,7 +34,7 @@ final class NextRelease {
   }
 
   private static final Path ROOT = Path.of("..", "..");
-  private static final String CORE = "raft-core/src/main/java/io/bowline/raft/";
+  private static final String CORE = "raft-core/runtime/src/main/java/io/bowline/raft/";
 
   private static final String NEW_CLASS =
       """
