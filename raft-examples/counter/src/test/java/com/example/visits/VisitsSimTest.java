@@ -9,10 +9,14 @@ class VisitsSimTest {
   void countsEachVisitOnceUnderRandomFaults(SimCluster cluster) {
     cluster.run(
         ServiceUnderTest.of(Visits.SERVICE)
-            .asking(_ -> Visits.VISIT.command("ada")) // Generates commands.
-            // A model: the initial state, the state after a command, and the expected reply.
-            .explainedBy(0L, (n, _) -> n + 1, (n, _) -> Visits.VISIT.reply(n))
-            // Generates queries, and computes the expected reply from the model's state.
-            .reading(Visits.COUNT, _ -> "ada", (Long n, String _) -> n));
+            .asking(_ -> Visits.VISIT.command("ada")) // Every command is a visit by Ada.
+            .explainedBy(
+                0L, // The model is Ada's count, which starts at 0.
+                (count, _) -> count + 1, // Each command adds 1 to the model.
+                (newCount, _) -> Visits.VISIT.reply(newCount)) // Its reply must be the new count.
+            .reading(
+                Visits.COUNT,
+                _ -> "ada", // Every query asks for Ada.
+                (Long count, String _) -> count)); // Its reply must be the model's count.
   }
 }
