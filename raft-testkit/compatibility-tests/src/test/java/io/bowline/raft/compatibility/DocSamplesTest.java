@@ -148,14 +148,14 @@ class DocSamplesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "raft-core, DirectorySnapshot",
-    "raft-core, RaftHost",
-    "raft-core, StateMachine",
+    "raft-core/runtime, DirectorySnapshot",
+    "raft-core/runtime, RaftHost",
+    "raft-core/runtime, StateMachine",
     "raft-core/client, client/RaftClient",
     "raft-core/rocksdb, rocksdb/RocksConfig",
     "raft-core/rocksdb, rocksdb/RocksService",
-    "raft-grpc-transport, grpc/LocalCluster",
-    "raft-testkit, testkit/SimulatedCluster"
+    "raft-grpc-transport/transport, grpc/LocalCluster",
+    "raft-testkit/simulator, testkit/SimulatedCluster"
   })
   void javadocExampleCompiles(String module, String type) throws IOException {
     assertExampleCompiles(
