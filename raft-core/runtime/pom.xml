@@ -34,8 +34,6 @@
       <plugin><groupId>org.codehaus.mojo</groupId><artifactId>build-helper-maven-plugin</artifactId>
         <executions><execution><goals><goal>add-test-source</goal></goals>
           <configuration><sources><source>../test-fixtures/src/test/java</source></sources></configuration></execution></executions></plugin>
-      <plugin><groupId>com.diffplug.spotless</groupId><artifactId>spotless-maven-plugin</artifactId>
-        <configuration><java><includes><include>src/*/java/**/*.java</include><include>test-fixtures/src/**/*.java</include></includes></java></configuration></plugin>
     </plugins>
   </build>
   <profiles><profile><id>checks</id><build><plugins>

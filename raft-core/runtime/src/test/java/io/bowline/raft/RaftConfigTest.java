@@ -71,7 +71,7 @@ class RaftConfigTest {
     List<String> documented =
         javadoc.matcher(unwrapped).results().map(m -> m.group(2) + " " + m.group(1)).toList();
     List<String> rows =
-        Files.readAllLines(Path.of("../..", "docs", "operations", "configuration.md")).stream()
+        Files.readAllLines(Path.of("../../docs/operations/configuration.md")).stream()
             .filter(line -> line.startsWith("| `"))
             .map(line -> line.split(" *\\| *", -1))
             .map(row -> row[1].replace("`", "") + " " + row[3].replaceAll("^on$", "true"))

@@ -24,6 +24,7 @@ final class ReleasedBuild {
   /// The commit of the last release, preview 17.
   private static final String COMMIT = "6e9b7a4d";
 
+  /// The folders of the modules in that commit, which need not be those of this build.
   private static final List<String> MODULES =
       List.of(
           "raft-core/protocol",

@@ -86,7 +86,7 @@ class FailureTrackerTest {
 
   @Test
   void everyKindOfWorkIsDocumented() throws IOException {
-    String page = Files.readString(Path.of("../..", "docs", "operations", "health.md"));
+    String page = Files.readString(Path.of("../../docs/operations/health.md"));
 
     for (Work work : Work.values()) {
       assertThat(page).containsPattern("[|,] `" + work.name().toLowerCase(Locale.ROOT) + "[` ]");

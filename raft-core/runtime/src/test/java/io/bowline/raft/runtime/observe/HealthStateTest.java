@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /// Tests when each problem listed in docs/operations/health.md is reported.
 class HealthStateTest {
-  private static final Path PAGE = Path.of("../..", "docs", "operations", "health.md");
+  private static final Path PAGE = Path.of("../../docs/operations/health.md");
   private static final long TIMEOUT = 1_000;
 
   private final HealthState health = new HealthState(TIMEOUT);

@@ -261,8 +261,8 @@ final class PeersMain extends Benchmark {
         new ArrayList<>(
             List.of(
                 baseline.resolve("raft-core/protocol/target/classes"),
-                baseline.resolve("raft-core/target/classes"),
-                baseline.resolve("raft-grpc-transport/target/classes")));
+                baselineClasses(baseline.resolve("raft-core"), "runtime"),
+                baselineClasses(baseline.resolve("raft-grpc-transport"), "transport")));
     if (system.isStore()) {
       classes.add(baseline.resolve("raft-core/rocksdb/target/classes"));
     }
@@ -274,6 +274,12 @@ final class PeersMain extends Benchmark {
       classes.add(baseline.resolve("raft-core/" + module + "/target/classes"));
     }
     return classes;
+  }
+
+  /// Up to preview 17, the top folder itself was the module.
+  private static Path baselineClasses(Path top, String module) {
+    return (Files.exists(top.resolve("pom.xml")) ? top : top.resolve(module))
+        .resolve("target/classes");
   }
 
   private String etcdVersion() {
