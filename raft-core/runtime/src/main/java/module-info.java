@@ -22,6 +22,9 @@ module io.bowline.raft {
   exports io.bowline.raft.runtime.date to
       io.bowline.raft.rocksdb,
       io.bowline.raft.testkit;
+  exports io.bowline.raft.runtime.service to
+      io.bowline.raft.rocksdb,
+      io.bowline.raft.testkit;
   exports io.bowline.raft.runtime.state to
       io.bowline.raft.rocksdb;
   exports io.bowline.raft.runtime.exec to

@@ -1,11 +1,11 @@
 package io.bowline.raft;
 
+import io.bowline.raft.runtime.service.LeaderService;
 import static io.bowline.raft.runtime.exec.NodeEnvironment.Stage.LIFECYCLE;
 
 import io.bowline.raft.model.Outcome;
-import io.bowline.raft.runtime.LeaderServices;
 import io.bowline.raft.runtime.exec.Actor;
-import io.bowline.raft.runtime.exec.BuiltInCommand;
+import io.bowline.raft.runtime.service.BuiltInCommand;
 import io.bowline.raft.runtime.exec.ExceptionRedactor;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Iterations run one at a time on the lifecycle pool, where no callback can delay them. Other
 /// threads only set volatile fields and wake the runner.
-final class LeaderTaskRunner<C, R> extends Actor implements LeaderServices.Service {
+final class LeaderTaskRunner<C, R> extends Actor implements LeaderService {
   private static final long SECOND = 1_000_000_000L;
   private static final int INTERRUPTS_BEFORE_WARNING = 10;
 

@@ -3,7 +3,7 @@ package io.bowline.raft;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.model.internal.Problems;
-import io.bowline.raft.runtime.exec.InvalidQueryException;
+import io.bowline.raft.runtime.service.InvalidQueryException;
 import io.bowline.raft.runtime.request.ViewCall;
 import io.bowline.raft.threads.QueryHeapGuard;
 import io.bowline.raft.validation.NewRequests;

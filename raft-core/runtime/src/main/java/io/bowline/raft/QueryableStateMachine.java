@@ -3,7 +3,7 @@ package io.bowline.raft;
 import io.bowline.raft.model.CommandType;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.QueryType;
-import io.bowline.raft.runtime.exec.InvalidQueryException;
+import io.bowline.raft.runtime.service.InvalidQueryException;
 import java.util.List;
 import java.util.function.LongSupplier;
 

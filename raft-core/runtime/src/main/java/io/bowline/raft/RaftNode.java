@@ -1,19 +1,20 @@
 package io.bowline.raft;
 
+import io.bowline.raft.runtime.call.CallDispatcher;
 import io.bowline.raft.client.ClientTransportProvider;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.client.RaftClientBuilder;
 import io.bowline.raft.host.autopilot.Autopilot;
-import io.bowline.raft.host.call.ClientRequestBatch;
-import io.bowline.raft.host.call.CommandValidator;
-import io.bowline.raft.host.call.LocalAppliedIndexWatch;
-import io.bowline.raft.host.call.LocalOutcomeFactory;
-import io.bowline.raft.host.call.LocalProposal;
-import io.bowline.raft.host.call.LocalQuery;
-import io.bowline.raft.host.call.LocalWatch;
-import io.bowline.raft.host.call.OpenSessionProposal;
-import io.bowline.raft.host.call.StatusRequests;
-import io.bowline.raft.host.call.UserCodeRefusals;
+import io.bowline.raft.host.request.ClientRequestBatch;
+import io.bowline.raft.host.request.CommandValidator;
+import io.bowline.raft.host.request.LocalAppliedIndexWatch;
+import io.bowline.raft.host.request.LocalOutcomeFactory;
+import io.bowline.raft.host.request.LocalProposal;
+import io.bowline.raft.host.request.LocalQuery;
+import io.bowline.raft.host.request.LocalWatch;
+import io.bowline.raft.host.request.OpenSessionProposal;
+import io.bowline.raft.host.request.StatusRequests;
+import io.bowline.raft.host.request.UserCodeRefusals;
 import io.bowline.raft.host.common.OpenGroups.Replica;
 import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.logging.GuardedLogger;
@@ -42,7 +43,7 @@ import io.bowline.raft.protocol.SessionKey;
 import io.bowline.raft.runtime.NodeRuntime;
 import io.bowline.raft.runtime.call.CallStore;
 import io.bowline.raft.runtime.date.DateEstimateReceiver;
-import io.bowline.raft.runtime.exec.BuiltInCommand;
+import io.bowline.raft.runtime.service.BuiltInCommand;
 import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
@@ -253,8 +254,9 @@ public final class RaftNode<C, R> implements AutoCloseable {
   /// Called before the node starts, and after [#addLeaderServices].
   void addCallDispatchers(
       CallStore calls, List<CallPerformer<?, ?>> performers, GuardedEnvironment environment) {
+    var node = new CallDispatcher.Node(runtime::leads, () -> runtime.membership().settings().featureLevel(), term -> command -> proposeBuiltIn(command, term));
     for (CallPerformer<?, ?> performer : performers) {
-      CallDispatcher dispatcher = new CallDispatcher(this, calls, performer, environment);
+      var dispatcher = new CallDispatcher(node, calls, new CallPerformerAdapter<>(performer), environment);
       runtime.addLeaderService(dispatcher);
       leaderTasksStopped.add(dispatcher.stopped());
     }

@@ -1,8 +1,8 @@
 package io.bowline.raft;
 
 import io.bowline.raft.disk.StorageException;
-import io.bowline.raft.host.call.ClientRequestBatch;
-import io.bowline.raft.host.call.LocalReplyCopier;
+import io.bowline.raft.host.request.ClientRequestBatch;
+import io.bowline.raft.host.request.LocalReplyCopier;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.QueryType;

@@ -3,7 +3,7 @@ package io.bowline.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.bowline.raft.core.CoreStatus;
-import io.bowline.raft.host.call.StatusRequests;
+import io.bowline.raft.host.request.StatusRequests;
 import io.bowline.raft.runtime.ManuallySteppedNode;
 import io.bowline.raft.runtime.exec.ManualEnvironment;
 import java.util.stream.Stream;

@@ -4,7 +4,7 @@ import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.runtime.date.Activation;
 import io.bowline.raft.runtime.date.GroupDate;
-import io.bowline.raft.runtime.exec.BuiltInCommand;
+import io.bowline.raft.runtime.service.BuiltInCommand;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Optional;

@@ -10,7 +10,7 @@ import io.bowline.raft.model.Rejection;
 import io.bowline.raft.model.Reply;
 import io.bowline.raft.runtime.call.CallOutcome;
 import io.bowline.raft.runtime.date.GroupDate;
-import io.bowline.raft.runtime.exec.TimerFailedException;
+import io.bowline.raft.runtime.service.TimerFailedException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;

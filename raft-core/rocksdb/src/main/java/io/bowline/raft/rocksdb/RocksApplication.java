@@ -1,6 +1,6 @@
 package io.bowline.raft.rocksdb;
 
-import io.bowline.raft.runtime.exec.InvalidQueryException;
+import io.bowline.raft.runtime.service.InvalidQueryException;
 import java.util.List;
 
 /// The plain commands and queries of a service whose state is in [Table]s. A [RocksStateMachine]

@@ -8,7 +8,7 @@ import io.bowline.raft.rocksdb.engine.Engine;
 import io.bowline.raft.rocksdb.engine.KeySpan;
 import io.bowline.raft.runtime.date.Activation;
 import io.bowline.raft.runtime.date.GroupDate;
-import io.bowline.raft.runtime.exec.BuiltInCommand;
+import io.bowline.raft.runtime.service.BuiltInCommand;
 import io.bowline.raft.validation.LossyWrites;
 import java.time.Instant;
 import java.util.ArrayList;

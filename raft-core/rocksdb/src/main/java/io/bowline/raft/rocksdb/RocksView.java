@@ -8,7 +8,7 @@ import io.bowline.raft.rocksdb.engine.Engine;
 import io.bowline.raft.rocksdb.engine.HeldRows;
 import io.bowline.raft.rocksdb.engine.KeySpan;
 import io.bowline.raft.runtime.date.GroupDate;
-import io.bowline.raft.runtime.exec.UndecodableRowException;
+import io.bowline.raft.runtime.service.UndecodableRowException;
 import io.bowline.raft.threads.QueryHeapGuard;
 import io.bowline.raft.validation.LossyWrites;
 import io.bowline.raft.validation.StringRequests;

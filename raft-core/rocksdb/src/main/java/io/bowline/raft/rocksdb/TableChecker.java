@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.rocksdb.engine.Engine;
 import io.bowline.raft.rocksdb.engine.KeySpan;
-import io.bowline.raft.runtime.exec.UndecodableRowException;
+import io.bowline.raft.runtime.service.UndecodableRowException;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import java.util.ArrayList;
 import java.util.Collection;

@@ -11,7 +11,7 @@ import io.bowline.raft.model.Reply;
 import io.bowline.raft.runtime.date.Activation;
 import io.bowline.raft.runtime.date.Activation.Mode;
 import io.bowline.raft.runtime.date.GroupDate;
-import io.bowline.raft.runtime.exec.BuiltInCommand;
+import io.bowline.raft.runtime.service.BuiltInCommand;
 import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;

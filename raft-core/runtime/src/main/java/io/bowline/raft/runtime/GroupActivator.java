@@ -1,5 +1,8 @@
 package io.bowline.raft.runtime;
 
+import io.bowline.raft.runtime.date.DateCorrector;
+import io.bowline.raft.runtime.service.BuiltInProposer;
+import io.bowline.raft.runtime.service.LeaderService;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
@@ -21,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 ///    proposes nothing more until an operator calls [#activate] or a new term begins.
 ///
 /// Owned by the Raft stage, except for [#isActive] and [#activate].
-public final class GroupActivator implements LeaderServices.Service {
+public final class GroupActivator implements LeaderService {
   private static final GuardedLogger LOG = GuardedLogger.of(GroupActivator.class);
   private static final long RETRY_NANOS = 1_000_000_000L;
   private static final long MAX_CLOCK_DIFFERENCE_MILLIS = 60_000;

@@ -1,5 +1,6 @@
 package io.bowline.raft.runtime;
 
+import io.bowline.raft.runtime.service.LeaderService;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.runtime.compare.ReplicaComparator;
@@ -16,30 +17,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Services are added before the node starts.
 public final class LeaderServices {
-  /// A component that works while the node leads. Its methods must not wait for other stages.
-  public interface Service {
-    /// Called once, when the node starts.
-    default void start() {}
-
-    /// Called on the apply stage after each batch that ends in the term which this node leads. The
-    /// leadership may end at any moment, even before this call. A service that acts on other
-    /// systems is also called on the Raft stage when the group turns out to be active.
-    void onBatchApplied(long term);
-
-    /// Called on the Raft stage after the role, term or known leader changed.
-    void onRoleChanged();
-
-    /// Called on the Raft stage after the effective membership or its settings changed.
-    default void onMembershipChanged() {}
-
-    /// Called once on the Raft stage, when the node closes or halts.
-    void stop();
-  }
-
-  private final List<Service> services = new ArrayList<>(0);
+  private final List<LeaderService> services = new ArrayList<>(0);
 
   /// The subset of [#services] that acts on other systems.
-  private final List<Service> acting = new ArrayList<>(0);
+  private final List<LeaderService> acting = new ArrayList<>(0);
 
   private final NodeLifecycle lifecycle;
   private final ReplicaComparator comparator;
@@ -60,11 +41,11 @@ public final class LeaderServices {
     return view.role() == NodeRole.LEADER && view.term() == term && !comparator.isOutvoted();
   }
 
-  void add(Service service) {
+  void add(LeaderService service) {
     services.add(service);
   }
 
-  void addActing(Service service) {
+  void addActing(LeaderService service) {
     services.add(service);
     acting.add(service);
   }
@@ -82,7 +63,7 @@ public final class LeaderServices {
     appliedTerm = last.term();
     if (leads(last.term())) {
       boolean isActive = activator == null || activator.isActive();
-      for (Service service : services) {
+      for (LeaderService service : services) {
         if (isActive || !acting.contains(service)) {
           service.onBatchApplied(last.term());
         }
@@ -104,18 +85,18 @@ public final class LeaderServices {
   }
 
   void onRoleChanged() {
-    services.forEach(Service::onRoleChanged);
+    services.forEach(LeaderService::onRoleChanged);
   }
 
   void onMembershipChanged() {
-    services.forEach(Service::onMembershipChanged);
+    services.forEach(LeaderService::onMembershipChanged);
   }
 
   void start() {
-    services.forEach(Service::start);
+    services.forEach(LeaderService::start);
   }
 
   void stop() {
-    services.forEach(Service::stop);
+    services.forEach(LeaderService::stop);
   }
 }

@@ -1,5 +1,8 @@
 package io.bowline.raft.runtime;
 
+import io.bowline.raft.runtime.date.DateCorrector;
+import io.bowline.raft.runtime.service.BuiltInProposer;
+import io.bowline.raft.runtime.service.LeaderService;
 import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.core.Input;
 import io.bowline.raft.core.RaftCore;
@@ -21,7 +24,7 @@ import io.bowline.raft.runtime.apply.StateHasher;
 import io.bowline.raft.runtime.compare.ReplicaComparator;
 import io.bowline.raft.runtime.date.HostClocks;
 import io.bowline.raft.runtime.exec.Actor;
-import io.bowline.raft.runtime.exec.BuiltInCommand;
+import io.bowline.raft.runtime.service.BuiltInCommand;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
@@ -98,7 +101,7 @@ public final class NodeRuntime {
 
   /// Adds a component that acts on other systems while this node leads an active group. Call it
   /// before [#start].
-  public void addLeaderService(LeaderServices.Service service) {
+  public void addLeaderService(LeaderService service) {
     parts.leaderServices.addActing(service);
   }
 
@@ -124,11 +127,11 @@ public final class NodeRuntime {
   /// @return the corrector's estimate of the date
   public Supplier<OptionalLong> addActivator(
       @Nullable HostClocks clocks, LongFunction<BuiltInCommand.Proposer> leaderships) {
-    BuiltInProposer proposer = new BuiltInProposer(environment, parts, leaderships);
+    BuiltInProposer proposer = new LeadershipProposer(environment, parts, leaderships);
     DateCorrector corrector = null;
     if (clocks != null) {
       corrector =
-          new DateCorrector(setup, parts.mailbox, parts.loop, parts.peers, clocks, proposer);
+          new DateCorrector(new DateCorrector.Node(parts.peers.self(), parts.mailbox::execute, parts.peers::membership, parts.loop::replicatedTimeAt, parts.loop::setAwaitingDate), setup.environment(), setup.core().electionTimeoutNanos(), clocks, proposer);
       parts.leaderServices.add(corrector);
     }
     parts.leaderServices.setActivator(

@@ -1,5 +1,6 @@
 package io.bowline.raft.runtime;
 
+import io.bowline.raft.runtime.service.LeaderService;
 import io.bowline.raft.core.Input;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Outcome;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /// Nothing here affects safety, because the state machine compares the times itself.
 ///
 /// Owned by the Raft stage, except for [#onBatchApplied] and its two fields.
-final class TickScheduler implements LeaderServices.Service {
+final class TickScheduler implements LeaderService {
   private static final long MILLI = 1_000_000L;
   private static final long MIN_TICK_INTERVAL_NANOS = 10 * MILLI;
   private static final long RETRY_NANOS = 100 * MILLI;

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 /// Tests the checks that precede a proposal: legacy codecs and the admission rule.
 class CommandValidationTest {
   private static final NodeId N1 = NodeId.of("n1");
-  private static final String VALIDATOR = "io.bowline.raft.host.call.CommandValidator";
+  private static final String VALIDATOR = "io.bowline.raft.host.request.CommandValidator";
 
   private static long reply(Outcome<Long> outcome) {
     assertThat(outcome).isInstanceOf(Outcome.Committed.class);

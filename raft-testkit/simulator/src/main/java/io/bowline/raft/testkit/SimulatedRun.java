@@ -7,7 +7,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.runtime.call.CallStore;
-import io.bowline.raft.runtime.exec.BuiltInCommand;
+import io.bowline.raft.runtime.service.BuiltInCommand;
 import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.calls.CheckedCallHistory;
 import io.bowline.raft.testkit.checks.calls.ServiceRunContext;

@@ -3,7 +3,7 @@ package io.bowline.raft.runtime.call;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.runtime.exec.BuiltInCommand;
+import io.bowline.raft.runtime.service.BuiltInCommand;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

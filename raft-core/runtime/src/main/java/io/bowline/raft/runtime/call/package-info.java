@@ -1,4 +1,4 @@
-/// What a node and a state machine exchange about calls to other systems.
+/// Performs outside calls, which a service makes to other systems. Start with `CallDispatcher`.
 @NullMarked
 package io.bowline.raft.runtime.call;
 

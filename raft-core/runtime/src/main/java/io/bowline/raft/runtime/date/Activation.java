@@ -2,7 +2,7 @@ package io.bowline.raft.runtime.date;
 
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.runtime.exec.BuiltInCommand;
+import io.bowline.raft.runtime.service.BuiltInCommand;
 import java.nio.ByteBuffer;
 import java.util.List;
 

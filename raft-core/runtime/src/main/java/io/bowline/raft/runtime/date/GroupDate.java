@@ -5,7 +5,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.runtime.exec.BuiltInCommand;
+import io.bowline.raft.runtime.service.BuiltInCommand;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

@@ -9,7 +9,7 @@ import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Reply;
 import io.bowline.raft.runtime.call.CallOutcome;
 import io.bowline.raft.runtime.date.GroupDate;
-import io.bowline.raft.runtime.exec.BuiltInCommand;
+import io.bowline.raft.runtime.service.BuiltInCommand;
 import io.bowline.raft.testkit.checks.model.CommandList.Entry;
 import io.bowline.raft.testkit.checks.model.CommandList.Read;
 import io.bowline.raft.testkit.checks.model.LateReadCheck;

@@ -4,7 +4,7 @@ import io.bowline.raft.model.Command;
 import io.bowline.raft.model.Reply;
 import io.bowline.raft.runtime.call.CallStore.AppliedResult;
 import io.bowline.raft.runtime.date.GroupDate;
-import io.bowline.raft.runtime.exec.BuiltInCommand;
+import io.bowline.raft.runtime.service.BuiltInCommand;
 import io.bowline.raft.testkit.service.ResultModel;
 import io.bowline.raft.testkit.service.Served;
 import java.time.Instant;

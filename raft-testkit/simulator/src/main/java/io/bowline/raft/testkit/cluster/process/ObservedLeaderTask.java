@@ -4,7 +4,7 @@ import io.bowline.raft.LeaderTask;
 import io.bowline.raft.Leadership;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.Outcome;
-import io.bowline.raft.runtime.exec.BuiltInCommand;
+import io.bowline.raft.runtime.service.BuiltInCommand;
 import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.calls.LeaderCommands;
 import io.bowline.raft.testkit.checks.coverage.TimeCoverage;

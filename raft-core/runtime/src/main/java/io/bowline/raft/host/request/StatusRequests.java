@@ -1,4 +1,4 @@
-package io.bowline.raft.host.call;
+package io.bowline.raft.host.request;
 
 import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.runtime.NodeRuntime;

@@ -1,5 +1,13 @@
 package io.bowline.raft;
 
+import io.bowline.raft.runtime.call.CallDispatcher;
+import io.bowline.raft.runtime.call.AttemptResult;
+import io.bowline.raft.runtime.call.AttemptResult.Unusable;
+import io.bowline.raft.runtime.call.AttemptResult.Failed;
+import io.bowline.raft.runtime.call.AttemptResult.Answered;
+import java.util.OptionalInt;
+import java.time.Duration;
+import io.bowline.raft.logging.CauseChain;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.runtime.call.CallStore.ReadyCall;
@@ -9,25 +17,31 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/// How one attempt of a call to another system has ended.
-sealed interface AttemptResult {
-  /// The call has a result for the log.
-  ///
-  /// @param failure the last failure if the performer has given up, and otherwise null
-  record Answered(Payload result, @Nullable Throwable failure) implements AttemptResult {}
+/// Presents an application's [CallPerformer] to the runtime.
+record CallPerformerAdapter<Q, R>(CallPerformer<Q, R> performer) implements CallDispatcher.Performer {
+  @Override
+  public String table() {
+    return performer.type().name();
+  }
 
-  /// The function has thrown, so the call is retried.
-  record Failed(Throwable cause) implements AttemptResult {}
+  @Override
+  public int maxConcurrent() {
+    return performer.maxConcurrent();
+  }
 
-  /// The call has a result that cannot enter the log. Another attempt would repeat its effect.
-  ///
-  /// @param error holds none of the application's text
-  record Unusable(Throwable cause, String error) implements AttemptResult {}
+  @Override
+  public Duration timeout() {
+    return performer.timeout();
+  }
 
-  /// Runs the function and the codecs on the calling thread. Never throws.
-  ///
-  /// @param call supplies the call, whose count of failures can grow during the attempt
-  static <Q, R> AttemptResult of(CallPerformer<Q, R> performer, Supplier<ReadyCall> call) {
+  @Override
+  public OptionalInt requestedDelayMillis(Throwable failure) {
+    RetryAfterException named = CauseChain.find(failure, RetryAfterException.class);
+    return named == null ? OptionalInt.empty() : OptionalInt.of(named.delayMillis());
+  }
+
+  @Override
+  public AttemptResult attempt(Supplier<ReadyCall> call) {
     Supplier<Q> request = () -> performer.type().requests().decode(call.get().request().view());
     Codec<R> codec = performer.type().results();
     try {
@@ -41,10 +55,10 @@ sealed interface AttemptResult {
     }
   }
 
-  private static <R> AttemptResult encode(
-      Codec<R> codec, Callable<@Nullable R> source, @Nullable Throwable failure) {
+  private static <T> AttemptResult encode(
+      Codec<T> codec, Callable<@Nullable T> source, @Nullable Throwable failure) {
     try {
-      R result = source.call();
+      T result = source.call();
       if (result == null) {
         return ofNull("the function returned null");
       }

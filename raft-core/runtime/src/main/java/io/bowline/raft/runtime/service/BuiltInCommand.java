@@ -1,4 +1,4 @@
-package io.bowline.raft.runtime.exec;
+package io.bowline.raft.runtime.service;
 
 import io.bowline.raft.model.Command;
 import io.bowline.raft.model.Outcome;

@@ -1,5 +1,6 @@
-package io.bowline.raft.runtime.exec;
+package io.bowline.raft.runtime.service;
 
+import io.bowline.raft.runtime.exec.ExceptionRedactor;
 /// Reports that a batch failed in a timer, and not in the command before which the timer fired.
 /// Dropping that command would not help, because the timer is in the state.
 public final class TimerFailedException extends RuntimeException

@@ -1,19 +1,23 @@
-package io.bowline.raft.runtime;
+package io.bowline.raft.runtime.date;
 
+import java.util.function.LongUnaryOperator;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.concurrent.Executor;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
+import io.bowline.raft.model.Membership;
+import io.bowline.raft.runtime.service.BuiltInProposer;
+import io.bowline.raft.runtime.service.LeaderService;
 import static io.bowline.raft.runtime.date.GroupDate.toMillis;
 
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
-import io.bowline.raft.runtime.date.Activation;
-import io.bowline.raft.runtime.date.GroupDate;
-import io.bowline.raft.runtime.date.HostClocks;
-import io.bowline.raft.runtime.exec.BuiltInCommand;
+import io.bowline.raft.runtime.service.BuiltInCommand;
 import io.bowline.raft.runtime.exec.DeadlineTimer;
 import io.bowline.raft.runtime.exec.FailureTracker;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
-import io.bowline.raft.runtime.peer.PeerAddresses;
 import java.time.Instant;
 import java.util.List;
 import java.util.OptionalLong;
@@ -37,7 +41,14 @@ import java.util.stream.Collectors;
 ///
 /// Owned by the Raft stage, except for [#agreedMillis], [#isSuspended] and the subscriber's
 /// methods.
-final class DateCorrector implements LeaderServices.Service, HostClocks.Subscriber {
+public final class DateCorrector implements LeaderService, HostClocks.Subscriber {
+  /// The parts of a node that the corrector uses.
+  ///
+  /// @param membership supplies the effective membership, on any thread
+  /// @param replicatedTime converts a time of the monotonic clock
+  /// @param awaitingDate holds back all proposals, or releases them
+  public record Node(NodeId id, Executor raftStage, Supplier<Membership> membership, LongUnaryOperator replicatedTime, Consumer<Boolean> awaitingDate) {}
+
   private static final long MAX_DRIFT_MILLIS = 500;
   private static final long RETRY_NANOS = 100_000_000L;
   private static final int POLLS_PER_HOLD = 4;
@@ -47,9 +58,7 @@ final class DateCorrector implements LeaderServices.Service, HostClocks.Subscrib
           + " date. Set the clock. If it is right, run bowline admin activate --accept-clock"
           + RUNBOOK;
 
-  private final Mailbox mailbox;
-  private final NodeLoop loop;
-  private final PeerAddresses peers;
+  private final Node node;
   private final HostClocks clocks;
   private final BuiltInProposer proposer;
   private final NodeEnvironment environment;
@@ -78,22 +87,15 @@ final class DateCorrector implements LeaderServices.Service, HostClocks.Subscrib
   private volatile boolean isSuspended;
 
   /// Creates the corrector, which starts to read the clocks at [#start].
-  DateCorrector(
-      NodeSetup setup,
-      Mailbox mailbox,
-      NodeLoop loop,
-      PeerAddresses peers,
-      HostClocks clocks,
-      BuiltInProposer proposer) {
-    this.mailbox = mailbox;
-    this.loop = loop;
-    this.peers = peers;
+  /// @param maxHoldNanos the election timeout
+  public DateCorrector(Node node, GuardedEnvironment environment, long maxHoldNanos, HostClocks clocks, BuiltInProposer proposer) {
+    this.node = node;
     this.clocks = clocks;
     this.proposer = proposer;
-    this.environment = setup.environment();
-    this.failures = setup.environment().guard().failures();
-    this.maxHoldNanos = setup.core().electionTimeoutNanos();
-    this.timer = new DeadlineTimer(environment, mailbox::execute, this::onTimer);
+    this.environment = environment;
+    this.failures = environment.guard().failures();
+    this.maxHoldNanos = maxHoldNanos;
+    this.timer = new DeadlineTimer(environment, node.raftStage(), this::onTimer);
   }
 
   @Override
@@ -103,7 +105,7 @@ final class DateCorrector implements LeaderServices.Service, HostClocks.Subscrib
 
   @Override
   public List<NodeId> voters() {
-    return peers.membership().members().stream()
+    return node.membership().get().members().stream()
         .filter(member -> member.role().votes())
         .map(Member::id)
         .toList();
@@ -116,11 +118,11 @@ final class DateCorrector implements LeaderServices.Service, HostClocks.Subscrib
 
   @Override
   public void onReadingsChanged() {
-    mailbox.execute(this::advance);
+    node.raftStage().execute(this::advance);
   }
 
   /// Returns the majority's date in milliseconds since 1970, if there is a majority.
-  OptionalLong agreedMillis() {
+  public OptionalLong agreedMillis() {
     List<NodeId> voters = voters();
     OptionalLong agreed =
         HostClocks.agreement(clocks.offsets(voters, Long.MIN_VALUE).values(), voters.size());
@@ -142,7 +144,7 @@ final class DateCorrector implements LeaderServices.Service, HostClocks.Subscrib
   }
 
   /// Begins at step 1, in a new term or after an activation.
-  void restart() {
+  public void restart() {
     round++;
     leadsSince = environment.nanoTime();
     nextCorrectionAt = leadsSince;
@@ -150,12 +152,12 @@ final class DateCorrector implements LeaderServices.Service, HostClocks.Subscrib
     isCorrecting = false;
     isSuspended = false;
     awaitsReadings = term != 0;
-    loop.setAwaitingDate(term != 0);
+    node.awaitingDate().accept(term != 0);
     onTimer();
   }
 
   /// Whether this leader has no date because its clock is behind the stored one.
-  boolean isSuspended() {
+  public boolean isSuspended() {
     return isSuspended;
   }
 
@@ -179,7 +181,7 @@ final class DateCorrector implements LeaderServices.Service, HostClocks.Subscrib
     if (stopped || term == 0) {
       timer.cancel();
     } else if (now - leadsSince >= maxHoldNanos) {
-      loop.setAwaitingDate(false);
+      node.awaitingDate().accept(false);
     } else if (offset.isEmpty()) {
       if (awaitsReadings) {
         clocks.pollSoon(); // again and again, because host messages can be lost
@@ -205,7 +207,7 @@ final class DateCorrector implements LeaderServices.Service, HostClocks.Subscrib
     awaitsReadings = agreed.isEmpty();
     if (agreed.isPresent()) {
       failures.update(Work.DATE, isSuspended ? SUSPENDED : null);
-      long wanted = agreed.getAsLong() + toMillis(now - loop.replicatedTimeAt(now));
+      long wanted = agreed.getAsLong() + toMillis(now - node.replicatedTime().applyAsLong(now));
       correctIfNeeded(wanted, voters.size() == 1, now);
     } else if (now - leadsSince >= maxHoldNanos) {
       failures.record(Work.DATE, describeDisagreement(readings, voters, now));
@@ -252,7 +254,7 @@ final class DateCorrector implements LeaderServices.Service, HostClocks.Subscrib
             ? null
             : "the clock of %s is %s s %s the majority of the voters. Set it, and check NTP%s"
                 .formatted(
-                    peers.self(),
+                    node.id(),
                     Math.abs(aheadMillis) / 1_000,
                     aheadMillis > 0 ? "ahead of" : "behind",
                     RUNBOOK));

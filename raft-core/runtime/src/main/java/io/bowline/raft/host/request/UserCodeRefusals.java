@@ -1,4 +1,4 @@
-package io.bowline.raft.host.call;
+package io.bowline.raft.host.request;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

@@ -1,4 +1,4 @@
-package io.bowline.raft.runtime.exec;
+package io.bowline.raft.runtime.service;
 
 import java.util.function.Consumer;
 

@@ -1,4 +1,4 @@
-package io.bowline.raft.host.call;
+package io.bowline.raft.host.request;
 
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Reach;

@@ -1,17 +1,20 @@
-package io.bowline.raft;
+package io.bowline.raft.runtime.call;
 
-import io.bowline.raft.AttemptResult.Answered;
-import io.bowline.raft.AttemptResult.Failed;
-import io.bowline.raft.AttemptResult.Unusable;
+import java.util.function.LongFunction;
+import java.util.function.IntSupplier;
+import java.util.function.LongPredicate;
+import java.util.function.Supplier;
+import java.util.OptionalInt;
+import java.time.Duration;
+import io.bowline.raft.runtime.service.BuiltInCommand;
+import io.bowline.raft.runtime.service.LeaderService;
+import io.bowline.raft.runtime.call.AttemptResult.Answered;
+import io.bowline.raft.runtime.call.AttemptResult.Failed;
+import io.bowline.raft.runtime.call.AttemptResult.Unusable;
 import io.bowline.raft.logging.CauseChain;
 import io.bowline.raft.model.CommandTooLargeException;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.runtime.LeaderServices;
-import io.bowline.raft.runtime.call.CallFailureReporter;
-import io.bowline.raft.runtime.call.CallOutcome;
-import io.bowline.raft.runtime.call.CallSelector;
-import io.bowline.raft.runtime.call.CallStore;
 import io.bowline.raft.runtime.call.CallStore.ReadyCall;
 import io.bowline.raft.runtime.exec.Actor;
 import io.bowline.raft.runtime.exec.ExceptionRedactor;
@@ -45,7 +48,30 @@ import org.jspecify.annotations.Nullable;
 /// Nothing here affects safety, because the state machine ignores a repeated or late outcome.
 ///
 /// Iterations run one at a time on the apply pool. Other threads only post events.
-final class CallDispatcher extends Actor implements LeaderServices.Service {
+public final class CallDispatcher extends Actor implements LeaderService {
+  /// The application's function for one call table, and its limits.
+  public interface Performer {
+    String table();
+
+    int maxConcurrent();
+
+    Duration timeout();
+
+    /// Runs the function and the codecs on the calling thread. Never throws.
+    ///
+    /// @param call supplies the call, whose count of failures can grow during the attempt
+    AttemptResult attempt(Supplier<ReadyCall> call);
+
+    /// Returns the delay before the next attempt, if the function's exception names one.
+    OptionalInt requestedDelayMillis(Throwable failure);
+  }
+
+  /// The parts of a node that the dispatcher uses. All are thread-safe.
+  ///
+  /// @param leads tests whether the node leads a term
+  /// @param leaderships returns the proposer for a term
+  public record Node(LongPredicate leads, IntSupplier featureLevel, LongFunction<BuiltInCommand.Proposer> leaderships) {}
+
   /// How often time limits are checked, refused outcomes are proposed again, and the status is
   /// updated.
   private static final long CHECK_INTERVAL_NANOS = 100_000_000L;
@@ -60,8 +86,8 @@ final class CallDispatcher extends Actor implements LeaderServices.Service {
     }
   }
 
-  private final RaftNode<?, ?> node;
-  private final CallPerformer<?, ?> performer;
+  private final Node node;
+  private final Performer performer;
   private final String table;
   private final GuardedEnvironment environment;
   private final CallSelector selector;
@@ -90,15 +116,15 @@ final class CallDispatcher extends Actor implements LeaderServices.Service {
   /// The proposals to repeat at the next check.
   private final List<Runnable> refused = new ArrayList<>();
 
-  CallDispatcher(
-      RaftNode<?, ?> node,
+  public CallDispatcher(
+      Node node,
       CallStore store,
-      CallPerformer<?, ?> performer,
+      Performer performer,
       GuardedEnvironment environment) {
     super(environment.executor(Stage.APPLY));
     this.node = node;
     this.performer = performer;
-    this.table = performer.type().name();
+    this.table = performer.table();
     this.environment = environment;
     this.selector = new CallSelector(store, table, performer.maxConcurrent());
     this.reporter = new CallFailureReporter(store, table, environment.guard());
@@ -107,7 +133,7 @@ final class CallDispatcher extends Actor implements LeaderServices.Service {
   }
 
   /// Completes after the node has stopped and all attempts have been interrupted.
-  CompletableFuture<@Nullable Void> stopped() {
+  public CompletableFuture<@Nullable Void> stopped() {
     return stopped;
   }
 
@@ -150,7 +176,7 @@ final class CallDispatcher extends Actor implements LeaderServices.Service {
     // Read this first: a node that is stopping leads no term, so the last step ends all attempts.
     boolean isLastStep = stopping;
     long ready = readyTerm;
-    long led = node.runtime().leads(ready) ? ready : 0;
+    long led = node.leads().test(ready) ? ready : 0;
     if (led != term || isLastStep) {
       switchTerm(led);
     }
@@ -230,12 +256,12 @@ final class CallDispatcher extends Actor implements LeaderServices.Service {
 
   /// Chooses the delay that a failure's entry carries, so that no rule for it is replicated.
   private int delayMillis(Throwable failure, int earlierFailures) {
-    if (node.runtime().membership().settings().featureLevel() < CallOutcome.DELAY_FEATURE_LEVEL) {
+    if (node.featureLevel().getAsInt() < CallOutcome.DELAY_FEATURE_LEVEL) {
       return CallOutcome.NO_DELAY;
     }
-    RetryAfterException named = CauseChain.find(failure, RetryAfterException.class);
-    if (named != null) {
-      return named.delayMillis();
+    OptionalInt named = performer.requestedDelayMillis(failure);
+    if (named.isPresent()) {
+      return named.getAsInt();
     }
     // Without jitter, calls that failed together would return together.
     int backOff = FIRST_BACK_OFF_MILLIS << Math.min(earlierFailures, MAX_DOUBLINGS);
@@ -268,7 +294,7 @@ final class CallDispatcher extends Actor implements LeaderServices.Service {
     }
 
     void run() {
-      AttemptResult result = AttemptResult.of(performer, () -> call);
+      AttemptResult result = performer.attempt(() -> call);
       post(() -> onReturned(result));
     }
 
@@ -317,7 +343,7 @@ final class CallDispatcher extends Actor implements LeaderServices.Service {
               table, call.key(), call.startIndex(), call.attempt(), result, delayMillis);
       CompletableFuture<? extends Outcome<?>> proposal;
       try {
-        proposal = node.proposeBuiltIn(outcome.toCommand(), term);
+        proposal = node.leaderships().apply(term).proposeBuiltIn(outcome.toCommand());
       } catch (CommandTooLargeException e) {
         park(e, "the result is too large: " + e.getMessage());
         return;
