@@ -22,6 +22,7 @@
     <dependency><groupId>io.bowline</groupId><artifactId>raft-grpc-transport</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-grpc-transport-shaded</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-testkit</artifactId><version>${project.version}</version></dependency>
+    <dependency><groupId>io.bowline</groupId><artifactId>raft-conformance</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-rocksdb</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>raft-spring-boot-starter</artifactId><version>${project.version}</version></dependency>
     <dependency><groupId>io.bowline</groupId><artifactId>bowline-cli</artifactId><version>${project.version}</version></dependency>

@@ -25,5 +25,6 @@ module io.bowline.raft.protocol {
   exports io.bowline.raft.watch to
       io.bowline.raft,
       io.bowline.raft.client,
+      io.bowline.raft.conformance,
       io.bowline.raft.testkit;
 }

@@ -16,8 +16,10 @@ module io.bowline.raft.testkit {
   exports io.bowline.raft.testkit.linearizability;
   exports io.bowline.raft.testkit.junit;
   exports io.bowline.raft.testkit.jqwik;
-  exports io.bowline.raft.testkit.junit.conformance;
+  exports io.bowline.raft.testkit.disk to
+      io.bowline.raft.conformance;
+  exports io.bowline.raft.testkit.engine to
+      io.bowline.raft.conformance;
 
   opens io.bowline.raft.testkit.junit; // JUnit instantiates the package-private extension.
-  opens io.bowline.raft.testkit.junit.conformance; // JUnit calls package-private tests.
 }

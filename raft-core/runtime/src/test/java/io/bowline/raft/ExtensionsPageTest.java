@@ -207,6 +207,7 @@ class ExtensionsPageTest {
             "raft-testkit/harness/src/test/java",
             "raft-testkit/compatibility-tests/src/test/java",
             "raft-testkit/simulator/src/main/java/io/bowline/raft/testkit/junit",
+            "raft-testkit/conformance/src",
             "raft-testkit/system-tests/src/test/java",
             "raft-examples/counter/src/test/java")) {
       try (Stream<Path> all = Files.walk(ROOT.resolve(root))) {

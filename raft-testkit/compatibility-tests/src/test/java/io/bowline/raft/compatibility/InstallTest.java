@@ -85,6 +85,7 @@ class InstallTest {
         "raft-grpc-transport",
         "raft-grpc-transport-shaded",
         "raft-testkit",
+        "raft-conformance",
         "raft-rocksdb",
         "raft-spring-boot-starter",
         "bowline-cli"

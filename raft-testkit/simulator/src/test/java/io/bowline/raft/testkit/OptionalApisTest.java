@@ -67,7 +67,6 @@ class OptionalApisTest {
         .extracting(JavaClass::getName)
         .contains(
             "io.bowline.raft.testkit.junit.SimTest",
-            "io.bowline.raft.testkit.junit.conformance.StorageConformance",
             "io.bowline.raft.testkit.jqwik.RaftArbitraries",
             "io.bowline.raft.testkit.engine.Simulation");
   }

@@ -19,7 +19,6 @@ class TestkitLayeringTest {
   /// The layers, lowest first. The empty name is the top-level package.
   private static final List<String> LAYERS =
       List.of(
-          "tcp",
           "proxy",
           "values",
           "linearizability",
@@ -47,8 +46,7 @@ class TestkitLayeringTest {
           "report",
           "shrink",
           "jqwik",
-          "junit",
-          "junit.conformance");
+          "junit");
 
   /// Returns the index of the class's layer, or -1 for a class outside the testkit.
   private static int layerIndex(JavaClass c) {

@@ -1,9 +1,7 @@
-package io.bowline.raft.testkit.junit;
+package io.bowline.raft.testkit.junit.conformance;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.bowline.raft.testkit.junit.conformance.StorageConformance;
-import io.bowline.raft.testkit.junit.conformance.TransportConformance;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;

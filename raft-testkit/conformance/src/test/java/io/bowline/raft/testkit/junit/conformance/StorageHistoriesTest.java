@@ -39,7 +39,7 @@ class StorageHistoriesTest {
             .run(seed % SEEDS_PER_LONG_LOG == 0);
       } catch (StorageException | RuntimeException | AssertionError e) {
         throw new AssertionError(
-            "%s%nReplay: mvn test -pl raft-testkit/simulator -am -Dtest='StorageHistoriesTest#%s' -Dbowline.seed=%s"
+            "%s%nReplay: mvn test -pl raft-testkit/conformance -am -Dtest='StorageHistoriesTest#%s' -Dbowline.seed=%s"
                 .formatted(e.getMessage(), test, seed),
             e);
       }
