@@ -3,7 +3,7 @@ package io.bowline.raft.harness.checks;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
-import io.bowline.raft.testkit.cluster.AutopilotOperator;
+import io.bowline.raft.harness.autopilot.AutopilotOperator;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.engine.Prng;
@@ -35,7 +35,7 @@ public final class ConvergenceChecks {
   public ConvergenceChecks(Cluster cluster) {
     this.cluster = cluster;
     this.simulation = cluster.simulation();
-    this.operator = cluster.autopilot();
+    this.operator = (AutopilotOperator) cluster.autopilot();
     this.members = cluster.protocol().members();
   }
 

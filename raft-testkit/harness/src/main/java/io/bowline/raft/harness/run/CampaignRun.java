@@ -1,5 +1,6 @@
 package io.bowline.raft.harness.run;
 
+import io.bowline.raft.harness.ledger.TimedLedger;
 import io.bowline.raft.harness.groups.ManyGroupsRun;
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.RunReport;
@@ -45,7 +46,7 @@ public final class CampaignRun {
       this.oneGroup = new SimulatedRun(plan, observer, DateKeepingService.application());
     } else {
       this.oneGroup =
-          new SimulatedRun(plan, observer, Ledger.ofSeed(plan.seed()), extension, trace);
+          new SimulatedRun(plan, observer, TimedLedger.ofSeed(plan.seed()), extension, trace);
     }
   }
 

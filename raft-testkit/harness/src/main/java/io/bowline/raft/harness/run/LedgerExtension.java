@@ -1,5 +1,7 @@
 package io.bowline.raft.harness.run;
 
+import io.bowline.raft.harness.autopilot.AutopilotOperator;
+import io.bowline.raft.harness.ledger.SimulatedDatabase;
 import io.bowline.raft.harness.checks.ArchiveChecks;
 import io.bowline.raft.harness.checks.ConvergenceChecks;
 import io.bowline.raft.harness.checks.IdleResourceChecks;
@@ -108,14 +110,16 @@ final class LedgerExtension implements RunExtension {
     if (!settings.age().isNew()) {
       ClusterAger.age(cluster, settings);
     }
+    if (settings.hosts().autopilot()) {
+      cluster.setAutopilot(new AutopilotOperator(cluster, settings));
+    }
   }
 
   @Override
   public void prepare(Cluster cluster, ClusterSettings settings) {
     this.cluster = cluster;
     if (usesDatabase) {
-      cluster.service().useSimulatedDatabase(hasTightVolumes ? Nemesis.TIGHT_STATE_BYTES : 0);
-      cluster.service().setHeldBatchBytes(heldBatchBytes);
+      SimulatedDatabase.install(cluster.service(), hasTightVolumes ? Nemesis.TIGHT_STATE_BYTES : 0, heldBatchBytes);
     }
     FaultFreeChecks.install(cluster, settings);
     if (given != null

@@ -1,5 +1,6 @@
 package io.bowline.raft.harness.faultfree;
 
+import io.bowline.raft.harness.ledger.SimulatedDatabase;
 import static io.bowline.raft.harness.checks.Violations.assertViolation;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -212,7 +213,7 @@ class FaultFreeChecksTest {
   /// The replica keeps up with the log, and no query reveals the damage that it must heal.
   @Test
   void phaseDoesNotStartWhileADatabaseWouldFailQueries() {
-    cluster.service().useSimulatedDatabase(0);
+    SimulatedDatabase.install(cluster.service(), 0, 0);
     cluster.history().limit(0);
     enterFaultFreePhase();
     cluster.faultFreePhases().end();

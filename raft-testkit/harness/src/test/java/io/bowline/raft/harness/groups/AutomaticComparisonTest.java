@@ -15,7 +15,7 @@ import io.bowline.raft.harness.groups.DamageCluster.Machine;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
-import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
+import io.bowline.raft.harness.ledger.SimulatedDatabase;
 import io.bowline.raft.testkit.service.Replica;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;

@@ -25,7 +25,7 @@ import io.bowline.raft.model.SnapshotWork;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.storage.directory.Restoration;
 import io.bowline.raft.storage.snapshot.SnapshotFiles;
-import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
+import io.bowline.raft.harness.ledger.SimulatedDatabase;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Prng;

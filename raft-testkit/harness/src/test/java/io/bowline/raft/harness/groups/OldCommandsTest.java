@@ -16,7 +16,7 @@ import io.bowline.raft.harness.groups.DamageCluster.Machine;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.MembershipOutcome;
 import io.bowline.raft.model.Outcome;
-import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
+import io.bowline.raft.harness.ledger.SimulatedDatabase;
 import io.bowline.raft.testkit.disk.SimulatedDisk;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Prng;

@@ -75,7 +75,7 @@ public final class Cluster {
   private final FaultFreePhases faultFreePhases;
 
   private final MembershipOperators operators;
-  private final @Nullable AutopilotOperator autopilot;
+  private @Nullable Orchestrator autopilot;
   private @Nullable Listener listener;
   private @Nullable DateChecks dateChecks;
   private Consumer<RaftNode<?, ?>> openListener = _ -> {};
@@ -146,7 +146,6 @@ public final class Cluster {
       nodes.forEach(node -> node.clock().shiftWallClock(WallClocks.START_MILLIS));
     }
     installer.accept(this);
-    this.autopilot = hosts.autopilot() ? new AutopilotOperator(this, settings) : null;
     if (settings.onlyCommands()) {
       history().requestGenerator().onlyCommands();
     }
@@ -241,8 +240,13 @@ public final class Cluster {
     return operators;
   }
 
+  /// Must be called by the installer if the hosts run autopilot.
+  public void setAutopilot(Orchestrator operator) {
+    autopilot = operator;
+  }
+
   /// Returns the operator of a cluster whose hosts run autopilot.
-  public AutopilotOperator autopilot() {
+  public Orchestrator autopilot() {
     return Objects.requireNonNull(autopilot, "the hosts run without autopilot");
   }
 

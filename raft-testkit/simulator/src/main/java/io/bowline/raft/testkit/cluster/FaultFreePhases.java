@@ -4,7 +4,7 @@ import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
+import io.bowline.raft.testkit.checks.calls.FaultableDatabase;
 import io.bowline.raft.testkit.checks.coverage.LeadershipTransferCoverage;
 import io.bowline.raft.testkit.checks.coverage.NodeCoverage;
 import io.bowline.raft.testkit.checks.model.LogTermModel;
@@ -243,7 +243,7 @@ public final class FaultFreePhases {
 
   /// A replica with a corrupt database may keep up with the log, yet refuse all reads.
   private boolean hasUnreadableDatabase(SimulatedNode node) {
-    SimulatedDatabase<?, ?> database = cluster.service().database(node.slot());
+    FaultableDatabase<?, ?> database = cluster.service().database(node.slot());
     return database != null && database.failsQueries();
   }
 

@@ -9,7 +9,7 @@ import io.bowline.raft.protocol.Message;
 import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.runtime.exec.FailureTracker;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
-import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
+import io.bowline.raft.testkit.checks.calls.FaultableDatabase;
 import io.bowline.raft.testkit.checks.coverage.LeadershipTransferCoverage;
 import io.bowline.raft.testkit.checks.leader.LeadershipTransferChecks;
 import io.bowline.raft.testkit.checks.model.ConfiguredNodeLimits;
@@ -152,7 +152,7 @@ public final class LeadershipTransferOperator implements SimulatedNetwork.Observ
 
   private boolean hasTransferReason(int slot) {
     SimulatedNode machine = cluster.node(slot);
-    SimulatedDatabase<?, ?> database = cluster.service().database(slot);
+    FaultableDatabase<?, ?> database = cluster.service().database(slot);
     return machine.isShuttingDown()
         || (database != null
             && (database.isCorrupt() || database.hasStopped() || database.isOutOfDiskSpace()))

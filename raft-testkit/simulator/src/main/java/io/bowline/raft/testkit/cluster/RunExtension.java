@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 public interface RunExtension {
   ClusterSettings settings(Simulation simulation);
 
-  /// Called when the machines exist, but not yet the clients or autopilot's operator.
+  /// Called when the machines exist, but not yet the clients.
   default void installDirectories(Cluster cluster, ClusterSettings settings) {}
 
   /// Called before any node starts.

@@ -6,7 +6,7 @@ import io.bowline.raft.model.NodeId;
 import io.bowline.raft.protocol.Message;
 import io.bowline.raft.testkit.checks.FailureKind;
 import io.bowline.raft.testkit.checks.calls.AvailabilityChecks;
-import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
+import io.bowline.raft.testkit.checks.calls.FaultableDatabase;
 import io.bowline.raft.testkit.checks.coverage.LivenessCoverage;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.OperatorRequest;
@@ -270,7 +270,7 @@ final class LivenessScenario implements SimulatedNetwork.Observer {
 
   private void requireReplicasRecovered() {
     for (int slot = 0; slot < cluster.size(); slot++) {
-      SimulatedDatabase<?, ?> database = cluster.service().database(slot);
+      FaultableDatabase<?, ?> database = cluster.service().database(slot);
       boolean isDamaged = database != null && database.isCorrupt();
       if (cluster.node(slot).isUp() && (isDamaged || lagsEvidently(slot))) {
         String problem = isDamaged ? "is still damaged" : "still lags far behind";

@@ -2,7 +2,7 @@ package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
-import io.bowline.raft.testkit.checks.calls.SimulatedDatabase;
+import io.bowline.raft.testkit.checks.calls.FaultableDatabase;
 import io.bowline.raft.testkit.checks.coverage.SnapshotCoverage;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
@@ -273,7 +273,7 @@ sealed interface SnapshotFault extends Fault {
   }
 
   /// Corrupts a simulated database under its node, which must heal without an operator.
-  record CorruptDatabase(NodeId node, SimulatedDatabase.Corruption part) implements SnapshotFault {
+  record CorruptDatabase(NodeId node, FaultableDatabase.Corruption part) implements SnapshotFault {
     @Override
     public FaultArea area() {
       return FaultArea.DISK;
@@ -282,7 +282,7 @@ sealed interface SnapshotFault extends Fault {
     @Override
     public Runnable strike(Cluster cluster) {
       int slot = cluster.slot(node);
-      SimulatedDatabase<?, ?> database = cluster.service().database(slot);
+      FaultableDatabase<?, ?> database = cluster.service().database(slot);
       if (database == null || cluster.size() <= 2 || !cluster.mayCorruptDisk(slot)) {
         return () -> {};
       }
@@ -293,7 +293,7 @@ sealed interface SnapshotFault extends Fault {
 
   /// Counts the database as damaged, and returns the check to run before its node discards it.
   private static Runnable expectHealing(
-      Cluster cluster, int slot, SimulatedDatabase<?, ?> database) {
+      Cluster cluster, int slot, FaultableDatabase<?, ?> database) {
     var budget = cluster.protocol().corruptionBudget();
     budget.lacksStateWhile(
         slot, () -> database.isCorrupt() && database.equals(cluster.service().database(slot)));
@@ -317,7 +317,7 @@ sealed interface SnapshotFault extends Fault {
       if (cluster.size() > 2
           && IntStream.range(0, cluster.size()).allMatch(cluster::mayCorruptDisk)) {
         for (int slot = 0; slot < cluster.size(); slot++) {
-          SimulatedDatabase<?, ?> database = cluster.service().database(slot);
+          FaultableDatabase<?, ?> database = cluster.service().database(slot);
           if (database != null) {
             endings.add(database.failReads(expectHealing(cluster, slot, database)));
           }
@@ -336,7 +336,7 @@ sealed interface SnapshotFault extends Fault {
 
     @Override
     public Runnable strike(Cluster cluster) {
-      SimulatedDatabase<?, ?> database = cluster.service().database(cluster.slot(node));
+      FaultableDatabase<?, ?> database = cluster.service().database(cluster.slot(node));
       if (database == null) {
         return () -> {};
       }
@@ -354,7 +354,7 @@ sealed interface SnapshotFault extends Fault {
 
     @Override
     public Runnable strike(Cluster cluster) {
-      SimulatedDatabase<?, ?> database = cluster.service().database(cluster.slot(node));
+      FaultableDatabase<?, ?> database = cluster.service().database(cluster.slot(node));
       if (database == null) {
         return () -> {};
       }

@@ -1,7 +1,7 @@
 package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.testkit.checks.calls.SimulatedDatabase.Corruption;
+import io.bowline.raft.testkit.checks.calls.FaultableDatabase.Corruption;
 import io.bowline.raft.testkit.cluster.MembershipChangeKind;
 import io.bowline.raft.testkit.disk.SnapshotStep;
 import io.bowline.raft.testkit.engine.Prng;

@@ -27,11 +27,13 @@ import java.util.random.RandomGenerator;
 
 /// The simulator's built-in service. Each account has a sum and a hash chain of its commands, so a
 /// duplicated, lost or reordered command changes the next reply.
-public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
-  static final int ACCOUNTS = 8;
+///
+/// It runs in the second group that some seeds put beside the service under test.
+public class Ledger implements SyntheticService<LedgerOp, LedgerAnswer> {
+  public static final int ACCOUNTS = 8;
 
   /// The account of ticks and of the leader task. Clients do not use it.
-  static final int LEADER_ACCOUNT = ACCOUNTS;
+  public static final int LEADER_ACCOUNT = ACCOUNTS;
 
   /// Maximum size of an encoded command, in bytes.
   public static final int MAX_COMMAND_BYTES = 4_096;
@@ -43,7 +45,6 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
   /// commands than the others.
   private static final int COMMANDS_PER_PHASE = 64;
 
-  private final boolean hasLeaderWork;
 
   /// Reads an account on a view.
   private static final QueryType<Long, LedgerAnswer> ACCOUNT =
@@ -66,23 +67,7 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
   }
 
   /// Creates the service. All state is in its replicas.
-  public Ledger() {
-    this(false);
-  }
-
-  private Ledger(boolean hasLeaderWork) {
-    this.hasLeaderWork = hasLeaderWork;
-  }
-
-  /// Returns the service of a randomized run. Half of all seeds add timers and a leader task.
-  public static Ledger ofSeed(long seed) {
-    return new Ledger(new Prng(seed).split("leader work").nextBoolean());
-  }
-
-  @Override
-  public List<LeaderTask<LedgerOp, LedgerAnswer>> leaderTasks() {
-    return hasLeaderWork ? List.of(new LedgerTask()) : List.of();
-  }
+  public Ledger() {}
 
   @Override
   public Codec<LedgerOp> commands() {
@@ -96,7 +81,7 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
 
   @Override
   public Replica<LedgerOp, LedgerAnswer> replica() {
-    return hasLeaderWork ? new TimedMachine() : new Machine();
+    return new Machine();
   }
 
   @Override
@@ -135,7 +120,7 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
   }
 
   /// The state machine of one node process.
-  private static class Machine
+  protected static class Machine
       implements Replica<LedgerOp, LedgerAnswer>,
           QueryableStateMachine<LedgerOp, LedgerAnswer>,
           Snapshottable,
@@ -143,7 +128,7 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
     private final LedgerAnswer[] accounts = new LedgerAnswer[ACCOUNTS + 1];
     private long stateHash;
 
-    Machine() {
+    protected Machine() {
       Arrays.fill(accounts, LedgerAnswer.EMPTY);
     }
 
@@ -164,7 +149,7 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
       }
     }
 
-    void beforeReply(LedgerOp op, CommittedBatch<LedgerOp, LedgerAnswer> batch) {}
+    protected void beforeReply(LedgerOp op, CommittedBatch<LedgerOp, LedgerAnswer> batch) {}
 
     private static long accountHash(int account, LedgerAnswer answer) {
       return Prng.mix(Prng.mix(answer.sum() + account) + answer.chain());
@@ -176,7 +161,7 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
       return out -> write(accounts, out);
     }
 
-    StateSnapshot copyAccounts() {
+    protected final StateSnapshot copyAccounts() {
       LedgerAnswer[] copy = accounts.clone();
       return out -> write(copy, out);
     }
@@ -243,53 +228,6 @@ public final class Ledger implements Served<LedgerOp, LedgerAnswer> {
     @Override
     public long stateHash() {
       return stateHash;
-    }
-  }
-
-  /// Adds timers, which change the state hash but no reply. Its snapshots are isolated.
-  private static final class TimedMachine extends Machine
-      implements TimedStateMachine<LedgerOp, LedgerAnswer> {
-    private LedgerTimers timers = new LedgerTimers();
-
-    @Override
-    void beforeReply(LedgerOp op, CommittedBatch<LedgerOp, LedgerAnswer> batch) {
-      timers.apply(op, batch.index(), batch.timeNanos());
-    }
-
-    @Override
-    public OptionalLong nextDeadline() {
-      return timers.nextDeadline();
-    }
-
-    @Override
-    public LedgerOp tick() {
-      return new LedgerOp(0, LEADER_ACCOUNT, 0, 0);
-    }
-
-    @Override
-    public StateSnapshot snapshot() {
-      byte[] encodedTimers = timers.encode();
-      StateSnapshot accounts = copyAccounts();
-      return StateSnapshot.isolated(out -> {
-        out.write(encodedTimers);
-        accounts.writeTo(out);
-      });
-    }
-
-    @Override
-    public void restore(InputStream state) throws IOException {
-      timers = LedgerTimers.read(new DataInputStream(state));
-      super.restore(state);
-    }
-
-    @Override
-    public long stateHash() {
-      return super.stateHash() + timers.stateHash();
-    }
-
-    @Override
-    public void checkInvariant() {
-      timers.checkInvariant();
     }
   }
 }

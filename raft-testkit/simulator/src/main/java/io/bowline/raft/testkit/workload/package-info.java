@@ -1,4 +1,4 @@
-/// The built-in ledger service, and the injection of faults into user code.
+/// The ledger that a run's second group serves, and the injection of faults into user code.
 @NullMarked
 package io.bowline.raft.testkit.workload;
 

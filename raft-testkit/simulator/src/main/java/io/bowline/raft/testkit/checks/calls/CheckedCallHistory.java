@@ -11,7 +11,7 @@ import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.network.OverloadLimitCoverage;
 import io.bowline.raft.testkit.service.ClientCall;
 import io.bowline.raft.testkit.service.Request;
-import io.bowline.raft.testkit.workload.Ledger;
+import io.bowline.raft.testkit.workload.SyntheticService;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -66,7 +66,7 @@ public final class CheckedCallHistory<C, R> {
     this.readModes =
         new ReadModeGenerator(
             simulation.random("read modes of " + service.group()),
-            service.application() instanceof Ledger);
+            service.application() instanceof SyntheticService);
     this.typedQueries = new TypedQueryChecks(simulation, order, readModes);
     inFlight.alsoHold(typedQueries::pendingCalls);
     this.watches = new AppliedIndexWatchChecks(simulation, inFlight, pauses);

@@ -11,7 +11,7 @@ import io.bowline.raft.testkit.linearizability.TextForm;
 import io.bowline.raft.testkit.linearizability.Verdict;
 import io.bowline.raft.testkit.service.Request;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
-import io.bowline.raft.testkit.workload.Ledger;
+import io.bowline.raft.testkit.workload.SyntheticService;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,8 +66,8 @@ public final class HistoryLinearizabilityChecks {
         operations.add(operation(service, call));
       }
     }
-    // A tick or a leader task may change what clients see, except in the ledger.
-    if (!(service.application() instanceof Ledger)) {
+    // A tick or a leader task may change what clients see, except in a synthetic service.
+    if (!(service.application() instanceof SyntheticService)) {
       for (LeaderCommands.Proposed<C> own : service.leaderCommands().all()) {
         long index = service.referenceLog().indexOf(own.serial());
         if (index != 0) {

@@ -26,7 +26,7 @@ import io.bowline.raft.testkit.service.ClientCall;
 import io.bowline.raft.testkit.service.Replica;
 import io.bowline.raft.testkit.service.Request;
 import io.bowline.raft.testkit.service.Served;
-import io.bowline.raft.testkit.workload.Ledger;
+import io.bowline.raft.testkit.workload.SyntheticService;
 import io.bowline.raft.testkit.workload.SerialCodec;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -58,7 +58,7 @@ public final class ServiceRunContext<C, R> {
   private final CheckedCallHistory<C, R> history;
   private final LeaderCommands<C> leaderCommands = new LeaderCommands<>(this);
   private final Map<Integer, Replica<C, R>> replicas = new TreeMap<>();
-  private final Map<Integer, SimulatedDatabase<C, R>> databases = new TreeMap<>();
+  private final Map<Integer, FaultableDatabase<C, R>> databases = new TreeMap<>();
 
   /// The nodes whose database has lost unsynced transactions at some time.
   private final Set<Integer> lostTransactions = new TreeSet<>();
@@ -93,9 +93,7 @@ public final class ServiceRunContext<C, R> {
 
   private @Nullable CommandRecorder recorder;
   private @Nullable ReadChecks reads;
-  private boolean usesSimulatedDatabase;
-  private int databasePaddingBytes;
-  private int heldBatchBytes;
+  private @Nullable Supplier<FaultableDatabase<C, R>> emptyDatabase;
   private @Nullable Boolean recoversAfterCrash;
 
   public ServiceRunContext(Simulation simulation, Served<C, R> application, GroupId group) {
@@ -313,34 +311,25 @@ public final class ServiceRunContext<C, R> {
   }
 
   private Replica<C, R> emptyReplica(int slot) {
-    if (!usesSimulatedDatabase) {
+    if (emptyDatabase == null) {
       return application.replica();
     }
-    SimulatedDatabase<C, R> database =
-        new SimulatedDatabase<>(application::replica, databasePaddingBytes);
-    database.setHeldBatchBytes(heldBatchBytes);
+    FaultableDatabase<C, R> database = emptyDatabase.get();
     databases.put(slot, database);
     return database.withAllInterfaces();
   }
 
-  /// Gives every node a [SimulatedDatabase], with padded snapshots. Call this before any node
-  /// starts.
-  public void useSimulatedDatabase(int paddingBytes) {
-    databasePaddingBytes = paddingBytes;
-    usesSimulatedDatabase = true;
-  }
-
-  /// See [SimulatedDatabase#setHeldBatchBytes]. Call this before any node starts.
-  public void setHeldBatchBytes(int bytes) {
-    heldBatchBytes = bytes;
+  /// Keeps every node's state machine in a database. Call this before any node starts.
+  public void useDatabases(Supplier<FaultableDatabase<C, R>> empty) {
+    emptyDatabase = empty;
   }
 
   public boolean usesSimulatedDatabase() {
-    return usesSimulatedDatabase;
+    return emptyDatabase != null;
   }
 
   /// Returns the node's simulated database, or null if it has none.
-  public @Nullable SimulatedDatabase<C, R> database(int slot) {
+  public @Nullable FaultableDatabase<C, R> database(int slot) {
     return databases.get(slot);
   }
 
@@ -357,7 +346,7 @@ public final class ServiceRunContext<C, R> {
   public boolean recoversAfterCrash() {
     Boolean known = recoversAfterCrash;
     if (known == null) {
-      known = usesSimulatedDatabase || application.replica().recoverAfterCrash() != null;
+      known = usesSimulatedDatabase() || application.replica().recoverAfterCrash() != null;
       if (startsWithPreviousVersion) {
         known &= Objects.requireNonNull(previousVersion).replica().recoverAfterCrash() != null;
       }
@@ -368,7 +357,7 @@ public final class ServiceRunContext<C, R> {
 
   /// Loses unsynced transactions of the node's database, if it is a simulated one.
   public void powerCut(int slot, Prng random) {
-    SimulatedDatabase<C, R> database = databases.get(slot);
+    FaultableDatabase<C, R> database = databases.get(slot);
     if (database != null && database.powerCut(random)) {
       simulation.marks().hit(SnapshotCoverage.TRANSACTIONS_LOST);
       lostTransactions.add(slot);
@@ -427,10 +416,9 @@ public final class ServiceRunContext<C, R> {
   }
 
   /// Counts a snapshot or persistence call for the coverage report, but only for a user's state
-  /// machine. Calls to the testkit's own ledger application, which may run in the same simulation,
-  /// are ignored.
+  /// machine. A synthetic service may run in the same simulation.
   public void count(StatePersistenceCoverage call) {
-    simulation.marks().hitIf(!(application instanceof Ledger), call);
+    simulation.marks().hitIf(!(application instanceof SyntheticService), call);
   }
 
   /// Returns all calls as their clients saw them.

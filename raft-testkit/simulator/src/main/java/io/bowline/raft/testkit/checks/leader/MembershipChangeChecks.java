@@ -64,8 +64,8 @@ public final class MembershipChangeChecks {
     allRequestsKnown = true;
   }
 
-  /// Declares that autopilot makes all changes, which [AutopilotChecks] then explains.
-  void expectAutopilot() {
+  /// Declares that autopilot makes all changes, which other checks must then explain.
+  public void expectAutopilot() {
     isAutopilot = true;
   }
 

@@ -14,7 +14,7 @@ import io.bowline.raft.testkit.service.QueryWorkload;
 import io.bowline.raft.testkit.service.Request;
 import io.bowline.raft.testkit.service.Served;
 import io.bowline.raft.testkit.values.ValueText;
-import io.bowline.raft.testkit.workload.Ledger;
+import io.bowline.raft.testkit.workload.SyntheticService;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -100,7 +100,7 @@ public final class QueryModel<S, C, R> {
         service.typedQueries().stream()
             .filter(query -> query.next() == null && query.expected() == null)
             .toList();
-    if (unchecked.isEmpty() || service.model() == null || service instanceof Ledger) {
+    if (unchecked.isEmpty() || service.model() == null || service instanceof SyntheticService) {
       return;
     }
     if (WARNED_TESTS.add(

@@ -12,7 +12,7 @@ import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.service.Replica;
 import io.bowline.raft.testkit.service.Seam;
 import io.bowline.raft.testkit.workload.ForeignCode;
-import io.bowline.raft.testkit.workload.Ledger;
+import io.bowline.raft.testkit.workload.SyntheticService;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -82,10 +82,10 @@ class ObservedSnapshotMachine<C, R> extends ObservedStateMachine<C, R> implement
       marks.hit(SnapshotCoverage.STATE_RESTORED);
       marks.hitIf(lastIndex() > 0, SnapshotCoverage.STATE_REPLACED);
       restored(index);
-      // Compare with the state hash recorded for this index only for the testkit's own ledger
-      // application. That hash was taken when the state machine called reply(), and a user's state
+      // Compare with the state hash recorded for this index only for a synthetic service.
+      // That hash was taken when the state machine called reply(), and a user's state
       // machine may still change its state after that call.
-      if (service.application() instanceof Ledger) {
+      if (service.application() instanceof SyntheticService) {
         service.referenceLog().restored(slot, index, service.stateHash(replica));
       }
       if (service.stateHash(replica) != hash) {

@@ -15,7 +15,7 @@ import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.service.QueryWorkload;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
-import io.bowline.raft.testkit.workload.Ledger;
+import io.bowline.raft.testkit.workload.SyntheticService;
 import io.bowline.raft.watch.WatchProtocol;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -128,11 +128,11 @@ public final class TypedQueryWorkload {
     return checks.watch(life, type, request, maxWait, () -> target.await(type, request, maxWait));
   }
 
-  /// Starts the random calls. Half of the built-in service's runs have none, because steady reads
+  /// Starts the random calls. Half of a synthetic service's runs have none, because steady reads
   /// would hide a lost wake-up elsewhere.
   public void begin(Prng random) {
     if (service.history().isEnded()
-        || (service.application() instanceof Ledger
+        || (service.application() instanceof SyntheticService
             && simulation.random("typed queries").nextBoolean())) {
       return;
     }

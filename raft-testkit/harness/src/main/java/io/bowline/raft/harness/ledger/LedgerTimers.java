@@ -1,5 +1,7 @@
-package io.bowline.raft.testkit.workload;
+package io.bowline.raft.harness.ledger;
 
+import io.bowline.raft.testkit.workload.LedgerOp;
+import io.bowline.raft.testkit.workload.Ledger;
 import io.bowline.raft.TimerMap;
 import io.bowline.raft.testkit.engine.Prng;
 import java.io.DataInputStream;

@@ -1,5 +1,8 @@
-package io.bowline.raft.testkit.workload;
+package io.bowline.raft.harness.ledger;
 
+import io.bowline.raft.testkit.workload.LedgerOp;
+import io.bowline.raft.testkit.workload.LedgerAnswer;
+import io.bowline.raft.testkit.workload.Ledger;
 import io.bowline.raft.LeaderTask;
 import io.bowline.raft.Leadership;
 import org.jspecify.annotations.Nullable;

@@ -1,5 +1,7 @@
-package io.bowline.raft.testkit.checks.calls;
+package io.bowline.raft.harness.ledger;
 
+import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
+import io.bowline.raft.testkit.checks.calls.FaultableDatabase;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.ComparableState;
 import io.bowline.raft.Snapshottable;
@@ -38,19 +40,7 @@ import org.jspecify.annotations.Nullable;
 /// A transaction holds a view from [Snapshottable#snapshot], so the state machine's views must be
 /// cheap and need no closing.
 public final class SimulatedDatabase<C, R>
-    implements Replica<C, R>, SyncableState, ComparableState {
-  /// Which calls fail in a corrupt database. Corruption lasts until [#replaceDamagedDatabase].
-  public enum Corruption {
-    /// A cold block: queries, snapshots and scans fail, but no command reads it.
-    TABLE,
-    /// A block of the node's records, which only [#stored] reads.
-    RECORDS,
-    /// A compaction has read a corrupt block, so every write and sync fails too.
-    MERGE,
-    /// Like [#MERGE], but the device failed the read.
-    BAD_SECTOR
-  }
-
+    implements Replica<C, R>, FaultableDatabase<C, R>, ComparableState {
   private static final String NO_DESCRIPTORS = "injected: Too many open files";
 
   /// A committed transaction. `state` is null if it changed only records.
@@ -93,14 +83,25 @@ public final class SimulatedDatabase<C, R>
   }
 
   /// Creates a database whose full snapshots are larger by `paddingBytes`.
-  SimulatedDatabase(Supplier<? extends Replica<C, R>> emptyMachine, int paddingBytes) {
+  private SimulatedDatabase(Supplier<? extends Replica<C, R>> emptyMachine, int paddingBytes) {
     this.emptyMachine = emptyMachine;
     this.paddingBytes = paddingBytes;
     this.machine = emptyMachine.get();
   }
 
-  /// Returns this database with the timers, queries and other interfaces of its state machine.
-  Replica<C, R> withAllInterfaces() {
+  /// Gives each node of a run such a database. Call this before any node starts.
+  ///
+  /// @param heldBatchBytes see [#setHeldBatchBytes]
+  public static <C, R> void install(ServiceRunContext<C, R> service, int paddingBytes, int heldBatchBytes) {
+    service.useDatabases(() -> {
+      var database = new SimulatedDatabase<C, R>(service.application()::replica, paddingBytes);
+      database.setHeldBatchBytes(heldBatchBytes);
+      return database;
+    });
+  }
+
+  @Override
+  public Replica<C, R> withAllInterfaces() {
     return StateMachineProxy.<Replica<C, R>>of(this, machine);
   }
 
@@ -109,14 +110,14 @@ public final class SimulatedDatabase<C, R>
     heldBatchBytes = bytes;
   }
 
-  /// Corrupts the database. `check` runs just before the node discards it.
+  @Override
   public void corrupt(Corruption kind, Runnable check) {
     failsAsUnreadable = kind == Corruption.BAD_SECTOR;
     corruption = failsAsUnreadable ? Corruption.MERGE : kind;
     beforeRecreate = check;
   }
 
-  /// Fails batches and reopenings with `EIO` until the action runs, or the files are new.
+  @Override
   public Runnable failReads(Runnable check) {
     failsReads = true;
     beforeRecreate = check;
@@ -131,16 +132,17 @@ public final class SimulatedDatabase<C, R>
     }
   }
 
-  /// Whether the database is corrupt, or seems so to its node.
+  @Override
   public boolean isCorrupt() {
     return corruption != null || failsReads || hasFailedRead;
   }
 
+  @Override
   public boolean failsQueries() {
     return corruption == Corruption.TABLE || corruption == Corruption.MERGE;
   }
 
-  /// Fills or frees the database's disk. Batches still fit, but syncs fail.
+  @Override
   public void setFull(boolean full) {
     isFull = full;
   }
@@ -156,11 +158,12 @@ public final class SimulatedDatabase<C, R>
     }
   }
 
-  /// Starts or ends a shortage in which writes stop the database, and reopening it fails.
+  @Override
   public void setLacksDescriptors(boolean lacks) {
     lacksDescriptors = lacks;
   }
 
+  @Override
   public boolean hasStopped() {
     return hasStopped;
   }
@@ -379,7 +382,7 @@ public final class SimulatedDatabase<C, R>
     return 4_096L + paddingBytes;
   }
 
-  /// Loses some of the newest unsynced transactions, and returns whether it lost any.
+  @Override
   public boolean powerCut(Prng random) {
     int lost = random.nextBoolean() ? unsynced.size() : random.nextInt(unsynced.size() + 1);
     persistUpTo(lastTransaction - lost);

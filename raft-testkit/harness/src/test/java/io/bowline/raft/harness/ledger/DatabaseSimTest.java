@@ -1,4 +1,4 @@
-package io.bowline.raft.testkit;
+package io.bowline.raft.harness.ledger;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -19,13 +19,13 @@ class DatabaseSimTest {
   void simulatedDatabaseKeepsTheInterfacesOfItsStateMachineAfterACrash() {
     Ledger timed =
         LongStream.iterate(0, seed -> seed + 1)
-            .mapToObj(Ledger::ofSeed)
+            .mapToObj(TimedLedger::ofSeed)
             .filter(ledger -> !ledger.leaderTasks().isEmpty())
             .findFirst()
             .orElseThrow();
     ServiceRunContext<?, ?> service =
         new ServiceRunContext<>(new Simulation(1), timed, Names.GROUP);
-    service.useSimulatedDatabase(0);
+    SimulatedDatabase.install(service, 0, 0);
 
     for (int start = 0; start < 2; start++) {
       Replica<?, ?> replica = service.replica(0);

@@ -1,9 +1,12 @@
-package io.bowline.raft.testkit.cluster;
+package io.bowline.raft.harness.autopilot;
 
+import io.bowline.raft.testkit.cluster.SimulatedNode;
+import io.bowline.raft.testkit.cluster.DiskCopy;
+import io.bowline.raft.testkit.cluster.Cluster;
+import io.bowline.raft.testkit.cluster.Orchestrator;
 import io.bowline.raft.AutopilotConfig;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.NodeId;
-import io.bowline.raft.testkit.checks.leader.AutopilotChecks;
 import io.bowline.raft.testkit.cluster.settings.ClusterSettings;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Prng;
@@ -20,7 +23,7 @@ import java.util.function.IntPredicate;
 /// The operator of a cluster under autopilot. It bootstraps the group, edits the list of hosts,
 /// scales the pods and wipes their volumes. Like an orchestrator, it knows only which pods are
 /// ready, and never requests a membership change.
-public final class AutopilotOperator {
+public final class AutopilotOperator implements Orchestrator {
   private static final long SECOND = 1_000_000_000L;
 
   private final Cluster cluster;
@@ -43,7 +46,7 @@ public final class AutopilotOperator {
 
   private int callStartCount;
 
-  AutopilotOperator(Cluster cluster, ClusterSettings settings) {
+  public AutopilotOperator(Cluster cluster, ClusterSettings settings) {
     this.cluster = cluster;
     this.simulation = cluster.simulation();
     this.random = simulation.random("autopilot");
@@ -63,8 +66,8 @@ public final class AutopilotOperator {
     bootstrapUntilFormed();
   }
 
-  /// Returns the machine's configuration, which is the same at every start.
-  AutopilotConfig config(int slot) {
+  @Override
+  public AutopilotConfig config(int slot) {
     return AutopilotConfig.polling(
             () -> {
               checks.onListRead(slot, lists.get(slot));
@@ -103,7 +106,7 @@ public final class AutopilotOperator {
     return call.isDone();
   }
 
-  /// Writes a list, once the group has formed. It reaches each host that it does not miss later.
+  @Override
   public void editList(Set<NodeId> hosts, Set<NodeId> missed, Prng delays) {
     if (hosts.size() < 3 || !cluster.protocol().bootstrap().isComplete()) {
       return;
@@ -126,7 +129,7 @@ public final class AutopilotOperator {
     Collections.fill(lists, latest);
   }
 
-  /// Starts the selected pods, and stops the others.
+  @Override
   public void scale(IntPredicate runs) {
     for (SimulatedNode node : cluster.nodes()) {
       boolean wasScaledAway = node.isRetired();
@@ -142,19 +145,20 @@ public final class AutopilotOperator {
     }
   }
 
-  /// Returns whether a disruption budget would allow an eviction, because every pod is ready.
+  @Override
   public boolean mayEvict() {
     return cluster.nodes().stream().allMatch(node -> node.isRetired() || node.isReady());
   }
 
-  void onReady(int slot) {
+  @Override
+  public void onReady(int slot) {
     wiped.remove(slot);
     if (mayEvict()) {
       checks.requireQuorumAfterAnyEviction();
     }
   }
 
-  /// Restarts a ready pod on an empty volume.
+  @Override
   public void wipe(int slot) {
     if (cluster.node(slot).isRetired() || cluster.isHealed()) {
       return;

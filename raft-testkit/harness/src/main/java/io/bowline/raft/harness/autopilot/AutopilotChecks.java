@@ -1,5 +1,6 @@
-package io.bowline.raft.testkit.checks.leader;
+package io.bowline.raft.harness.autopilot;
 
+import io.bowline.raft.testkit.checks.leader.MembershipChangeChecks;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
@@ -19,7 +20,7 @@ import java.util.TreeSet;
 /// - `VOTERS_ARE_AGREED`: new voters are a list that they and the leader have all read.
 /// - `REPLACES_ONLY_LOST`: a voter is removed only after its volume was wiped.
 /// - `EVICTION_LEAVES_QUORUM`: while all pods are ready, the group can lose any of them.
-public final class AutopilotChecks {
+final class AutopilotChecks {
   /// Agreement takes 10 s, on a clock that may be fast.
   private static final long AGREEMENT_NANOS = 9_000_000_000L;
 
@@ -31,7 +32,7 @@ public final class AutopilotChecks {
   /// Only the first read counts, because the network may deliver a report of any age.
   private final Map<Read, Long> firstReadAt = new HashMap<>();
 
-  public AutopilotChecks(
+  AutopilotChecks(
       Simulation simulation, ProtocolChecks protocol, MembershipChangeChecks changes) {
     this.simulation = simulation;
     this.protocol = protocol;
@@ -39,7 +40,7 @@ public final class AutopilotChecks {
     protocol.members().watch(this::appended);
   }
 
-  public void onListRead(int slot, Set<NodeId> list) {
+  void onListRead(int slot, Set<NodeId> list) {
     firstReadAt.putIfAbsent(new Read(slot, list), simulation.now());
     protocol.bootstrap().onAdditionRequested(List.of(Names.id(slot)));
   }
@@ -70,7 +71,7 @@ public final class AutopilotChecks {
   }
 
   /// Called when all pods are ready. A voter that is scaled away counts, because it can return.
-  public void requireQuorumAfterAnyEviction() {
+  void requireQuorumAfterAnyEviction() {
     for (Membership membership : protocol.corruptionBudget().possibleMemberships()) {
       for (Member evicted : membership.members()) {
         if (!ReferenceQuorum.hasMajority(
