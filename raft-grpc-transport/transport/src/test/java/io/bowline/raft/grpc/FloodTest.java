@@ -46,7 +46,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /// Exceeds each of the server's limits from one loopback address, then checks that a client at
-/// another address is still served. `bench strangers` measures the cost under load.
+/// another address is still served.
 @EnabledOnOs(value = OS.LINUX, disabledReason = "needs Linux: binds to 127.0.0.66")
 @Tag("slow")
 class FloodTest {

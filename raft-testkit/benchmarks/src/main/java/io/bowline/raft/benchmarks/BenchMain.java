@@ -2,12 +2,8 @@ package io.bowline.raft.benchmarks;
 
 import io.bowline.raft.benchmarks.database.DatabaseBenchmark;
 import io.bowline.raft.benchmarks.groups.MultiGroupBenchmark;
-import io.bowline.raft.benchmarks.hostile.HostileTrafficBenchmark;
 import io.bowline.raft.benchmarks.overload.OverloadBenchmark;
 import io.bowline.raft.benchmarks.restart.LeaderKillBenchmark;
-import io.bowline.raft.benchmarks.restart.RecoveryBenchmark;
-import io.bowline.raft.benchmarks.restart.RollingRestartBenchmark;
-import io.bowline.raft.benchmarks.throughput.ManyClientsBenchmark;
 import io.bowline.raft.benchmarks.throughput.ReadModeBenchmark;
 import io.bowline.raft.benchmarks.throughput.WatcherBenchmark;
 import picocli.CommandLine;
@@ -19,15 +15,11 @@ import picocli.CommandLine.Command;
     mixinStandardHelpOptions = true,
     subcommands = {
       LeaderKillBenchmark.class,
-      RollingRestartBenchmark.class,
-      RecoveryBenchmark.class,
       DatabaseBenchmark.class,
       ReadModeBenchmark.class,
       WatcherBenchmark.class,
-      ManyClientsBenchmark.class,
       MultiGroupBenchmark.class,
-      OverloadBenchmark.class,
-      HostileTrafficBenchmark.class
+      OverloadBenchmark.class
     },
     description = "Measures a cluster of processes on this machine.")
 final class BenchMain {

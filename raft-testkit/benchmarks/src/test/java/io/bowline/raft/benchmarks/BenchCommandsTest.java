@@ -26,23 +26,15 @@ class BenchCommandsTest {
 
   /// A short run of one command, and a pattern for one of the last lines that it prints.
   enum ShortRun {
-    RESTART("restart --mib=8 --rounds=1 --keep-page-cache", "CRC32C: [\\d,]+ MiB/s"),
     DATABASE("database --small=2 --large=8 --rate=200 --seconds=1", "scans, large: \\d"),
     OVERLOAD("overload --minutes=0.05 --capacity=100", "charts: "),
     KILLS("kills --kills=1 --rate=200 --warmup=1 --rest=0", "worst gap, ms: \\d"),
-    ROLLING(
-        "rolling --rounds=1 --rate=200 --warmup=1 --rest=0",
-        "longest gap while a node comes up, ms: \\d"),
     READS(
         "reads --outstanding=1 --spread=2 --seconds=0.2 --rounds=1 --prewarm=1",
         "server CPU per read"),
     WATCHERS(
         "watchers --watchers=500 --seconds=0.2 --rounds=1 --prewarm=0 --samples=20",
         "p50 delay of a watch"),
-    CLIENTS("clients --clients=10 --seconds=2", "connections of this process: \\d"),
-    STRANGERS(
-        "strangers --attacks=TLS_TO_PLAINTEXT --rate=200 --seconds=1 --prewarm=1",
-        "\\| attack \\| connections"),
     GROUPS("groups --parts=DEATH --prewarm=0", "from the restart until leaders are balanced: \\d");
 
     final String arguments;
