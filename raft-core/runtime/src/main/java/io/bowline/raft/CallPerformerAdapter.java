@@ -1,24 +1,25 @@
 package io.bowline.raft;
 
-import io.bowline.raft.runtime.call.CallDispatcher;
-import io.bowline.raft.runtime.call.AttemptResult;
-import io.bowline.raft.runtime.call.AttemptResult.Unusable;
-import io.bowline.raft.runtime.call.AttemptResult.Failed;
-import io.bowline.raft.runtime.call.AttemptResult.Answered;
-import java.util.OptionalInt;
-import java.time.Duration;
 import io.bowline.raft.logging.CauseChain;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.runtime.call.AttemptResult;
+import io.bowline.raft.runtime.call.AttemptResult.Answered;
+import io.bowline.raft.runtime.call.AttemptResult.Failed;
+import io.bowline.raft.runtime.call.AttemptResult.Unusable;
+import io.bowline.raft.runtime.call.CallDispatcher;
 import io.bowline.raft.runtime.call.CallStore.ReadyCall;
 import io.bowline.raft.runtime.exec.ExceptionRedactor;
+import java.time.Duration;
+import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// Presents an application's [CallPerformer] to the runtime.
-record CallPerformerAdapter<Q, R>(CallPerformer<Q, R> performer) implements CallDispatcher.Performer {
+record CallPerformerAdapter<Q, R>(CallPerformer<Q, R> performer)
+    implements CallDispatcher.Performer {
   @Override
   public String table() {
     return performer.type().name();

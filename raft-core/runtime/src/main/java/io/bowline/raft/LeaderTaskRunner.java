@@ -1,15 +1,15 @@
 package io.bowline.raft;
 
-import io.bowline.raft.runtime.service.LeaderService;
 import static io.bowline.raft.runtime.exec.NodeEnvironment.Stage.LIFECYCLE;
 
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.runtime.exec.Actor;
-import io.bowline.raft.runtime.service.BuiltInCommand;
 import io.bowline.raft.runtime.exec.ExceptionRedactor;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
+import io.bowline.raft.runtime.service.BuiltInCommand;
+import io.bowline.raft.runtime.service.LeaderService;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;

@@ -1,10 +1,10 @@
 package io.bowline.raft;
 
-import io.bowline.raft.runtime.call.CallDispatcher;
 import io.bowline.raft.client.ClientTransportProvider;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.client.RaftClientBuilder;
 import io.bowline.raft.host.autopilot.Autopilot;
+import io.bowline.raft.host.common.OpenGroups.Replica;
 import io.bowline.raft.host.request.ClientRequestBatch;
 import io.bowline.raft.host.request.CommandValidator;
 import io.bowline.raft.host.request.LocalAppliedIndexWatch;
@@ -15,7 +15,6 @@ import io.bowline.raft.host.request.LocalWatch;
 import io.bowline.raft.host.request.OpenSessionProposal;
 import io.bowline.raft.host.request.StatusRequests;
 import io.bowline.raft.host.request.UserCodeRefusals;
-import io.bowline.raft.host.common.OpenGroups.Replica;
 import io.bowline.raft.logging.BlockedCallDetector;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.AutopilotStatus;
@@ -41,14 +40,15 @@ import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.protocol.SessionHeader;
 import io.bowline.raft.protocol.SessionKey;
 import io.bowline.raft.runtime.NodeRuntime;
+import io.bowline.raft.runtime.call.CallDispatcher;
 import io.bowline.raft.runtime.call.CallStore;
 import io.bowline.raft.runtime.date.DateEstimateReceiver;
-import io.bowline.raft.runtime.service.BuiltInCommand;
 import io.bowline.raft.runtime.exec.EnvironmentInjector;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.request.ReplyBuffer;
+import io.bowline.raft.runtime.service.BuiltInCommand;
 import io.bowline.raft.threads.StackSpaceProbe;
 import io.bowline.raft.transport.ClientHandshakes;
 import io.bowline.raft.watch.WatchProtocol;
@@ -254,9 +254,14 @@ public final class RaftNode<C, R> implements AutoCloseable {
   /// Called before the node starts, and after [#addLeaderServices].
   void addCallDispatchers(
       CallStore calls, List<CallPerformer<?, ?>> performers, GuardedEnvironment environment) {
-    var node = new CallDispatcher.Node(runtime::leads, () -> runtime.membership().settings().featureLevel(), term -> command -> proposeBuiltIn(command, term));
+    var node =
+        new CallDispatcher.Node(
+            runtime::leads,
+            () -> runtime.membership().settings().featureLevel(),
+            term -> command -> proposeBuiltIn(command, term));
     for (CallPerformer<?, ?> performer : performers) {
-      var dispatcher = new CallDispatcher(node, calls, new CallPerformerAdapter<>(performer), environment);
+      var dispatcher =
+          new CallDispatcher(node, calls, new CallPerformerAdapter<>(performer), environment);
       runtime.addLeaderService(dispatcher);
       leaderTasksStopped.add(dispatcher.stopped());
     }

@@ -106,6 +106,7 @@ class ArchitectureTest {
           RAFT + ".storage.directory.disaster..",
           RAFT + ".storage.group",
           RAFT + ".storage.directory.legacy",
+          RAFT + ".storage.directory.rebuild",
           RAFT + ".storage.log",
           RAFT + ".storage.shared..",
           RAFT + ".storage.snapshot");

@@ -1,16 +1,16 @@
 package io.bowline.raft.runtime;
 
-import io.bowline.raft.runtime.date.DateCorrector;
-import io.bowline.raft.runtime.service.BuiltInProposer;
-import io.bowline.raft.runtime.service.LeaderService;
 import io.bowline.raft.logging.GuardedLogger;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.runtime.date.Activation;
+import io.bowline.raft.runtime.date.DateCorrector;
 import io.bowline.raft.runtime.exec.DeadlineTimer;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
+import io.bowline.raft.runtime.service.BuiltInProposer;
+import io.bowline.raft.runtime.service.LeaderService;
 import java.time.Instant;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,10 @@
 package io.bowline.raft.runtime;
 
-import io.bowline.raft.runtime.service.LeaderService;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.NodeRole;
 import io.bowline.raft.runtime.compare.ReplicaComparator;
 import io.bowline.raft.runtime.observe.NodeEventListener.LeaderView;
+import io.bowline.raft.runtime.service.LeaderService;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

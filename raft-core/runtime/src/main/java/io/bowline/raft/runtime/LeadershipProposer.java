@@ -1,16 +1,14 @@
 package io.bowline.raft.runtime;
 
-import io.bowline.raft.runtime.service.BuiltInProposer;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;
-import io.bowline.raft.model.Refusal;
-import io.bowline.raft.runtime.service.BuiltInCommand;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.service.BuiltInCommand;
+import io.bowline.raft.runtime.service.BuiltInProposer;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
-import org.jspecify.annotations.Nullable;
 
 /// Proposes built-in commands through the node's current leadership.
 ///
@@ -18,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 record LeadershipProposer(
     NodeEnvironment environment,
     NodeComponents parts,
-    LongFunction<BuiltInCommand.Proposer> leaderships) implements BuiltInProposer {
+    LongFunction<BuiltInCommand.Proposer> leaderships)
+    implements BuiltInProposer {
 
   @Override
   public int featureLevel() {

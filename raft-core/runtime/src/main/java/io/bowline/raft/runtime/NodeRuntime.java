@@ -1,8 +1,5 @@
 package io.bowline.raft.runtime;
 
-import io.bowline.raft.runtime.date.DateCorrector;
-import io.bowline.raft.runtime.service.BuiltInProposer;
-import io.bowline.raft.runtime.service.LeaderService;
 import io.bowline.raft.core.CoreStatus;
 import io.bowline.raft.core.Input;
 import io.bowline.raft.core.RaftCore;
@@ -22,9 +19,9 @@ import io.bowline.raft.protocol.EntryType;
 import io.bowline.raft.protocol.Message;
 import io.bowline.raft.runtime.apply.StateHasher;
 import io.bowline.raft.runtime.compare.ReplicaComparator;
+import io.bowline.raft.runtime.date.DateCorrector;
 import io.bowline.raft.runtime.date.HostClocks;
 import io.bowline.raft.runtime.exec.Actor;
-import io.bowline.raft.runtime.service.BuiltInCommand;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
@@ -46,6 +43,9 @@ import io.bowline.raft.runtime.request.Query;
 import io.bowline.raft.runtime.request.ReadTracker;
 import io.bowline.raft.runtime.request.WatchRegistry;
 import io.bowline.raft.runtime.scrub.ReplicaRepairer;
+import io.bowline.raft.runtime.service.BuiltInCommand;
+import io.bowline.raft.runtime.service.BuiltInProposer;
+import io.bowline.raft.runtime.service.LeaderService;
 import io.bowline.raft.runtime.state.SnapshotPurpose;
 import io.bowline.raft.runtime.state.StateStore;
 import io.bowline.raft.storage.RaftStorage;
@@ -131,7 +131,17 @@ public final class NodeRuntime {
     DateCorrector corrector = null;
     if (clocks != null) {
       corrector =
-          new DateCorrector(new DateCorrector.Node(parts.peers.self(), parts.mailbox::execute, parts.peers::membership, parts.loop::replicatedTimeAt, parts.loop::setAwaitingDate), setup.environment(), setup.core().electionTimeoutNanos(), clocks, proposer);
+          new DateCorrector(
+              new DateCorrector.Node(
+                  parts.peers.self(),
+                  parts.mailbox::execute,
+                  parts.peers::membership,
+                  parts.loop::replicatedTimeAt,
+                  parts.loop::setAwaitingDate),
+              setup.environment(),
+              setup.core().electionTimeoutNanos(),
+              clocks,
+              proposer);
       parts.leaderServices.add(corrector);
     }
     parts.leaderServices.setActivator(

@@ -1,6 +1,5 @@
 package io.bowline.raft.runtime;
 
-import io.bowline.raft.runtime.service.LeaderService;
 import io.bowline.raft.core.Input;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Outcome;
@@ -12,6 +11,7 @@ import io.bowline.raft.runtime.exec.FailureTracker.Work;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
 import io.bowline.raft.runtime.exec.UserCodeGuard;
+import io.bowline.raft.runtime.service.LeaderService;
 import io.bowline.raft.runtime.state.StateStore;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;

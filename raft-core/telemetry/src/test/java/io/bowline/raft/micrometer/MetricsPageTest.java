@@ -41,7 +41,8 @@ class MetricsPageTest {
 
   @Test
   void everyMetricHasDescription() throws IOException {
-    try (Stream<Path> sources = Files.walk(Path.of("../runtime/src/main/java/io/bowline/raft/runtime"))) {
+    try (Stream<Path> sources =
+        Files.walk(Path.of("../runtime/src/main/java/io/bowline/raft/runtime"))) {
       Set<String> emitted =
           sources
               .filter(Files::isRegularFile)

@@ -23,7 +23,7 @@ import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.storage.StorageOptions;
-import io.bowline.raft.storage.snapshot.SnapshotInspector;
+import io.bowline.raft.storage.directory.inspect.SnapshotInspector;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

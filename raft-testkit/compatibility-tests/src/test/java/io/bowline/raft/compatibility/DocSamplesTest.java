@@ -164,7 +164,7 @@ class DocSamplesTest {
 
   @Test
   void javadocFrontPageExampleCompiles() throws IOException {
-    assertExampleCompiles(ROOT.resolve("raft-core/runtime/src/main/javadoc/overview.html"));
+    assertExampleCompiles(ROOT.resolve("docs/api-overview.html"));
   }
 
   private void assertExampleCompiles(Path source) throws IOException {

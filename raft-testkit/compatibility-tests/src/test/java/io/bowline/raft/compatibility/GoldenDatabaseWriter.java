@@ -7,7 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.rocksdb.RocksStateMachine;
-import io.bowline.raft.storage.snapshot.SnapshotInspector;
+import io.bowline.raft.storage.directory.inspect.SnapshotInspector;
 import java.io.ByteArrayOutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;

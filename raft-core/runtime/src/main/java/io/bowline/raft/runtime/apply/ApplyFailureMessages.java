@@ -5,9 +5,9 @@ import io.bowline.raft.logging.CauseChain;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.Rejection;
 import io.bowline.raft.runtime.exec.ExceptionRedactor;
+import io.bowline.raft.runtime.exec.UserCodeGuard;
 import io.bowline.raft.runtime.service.TimerFailedException;
 import io.bowline.raft.runtime.service.UndecodableRowException;
-import io.bowline.raft.runtime.exec.UserCodeGuard;
 
 /// Builds the halt reasons for failures on the apply stage. Each includes a remedy.
 final class ApplyFailureMessages {

@@ -1,12 +1,6 @@
 package io.bowline.raft.runtime.call;
 
-import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.Payload;
-import io.bowline.raft.runtime.call.CallStore.ReadyCall;
-import io.bowline.raft.runtime.exec.ExceptionRedactor;
-import java.util.concurrent.Callable;
-import java.util.function.Function;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /// How one attempt of an outside call has ended.

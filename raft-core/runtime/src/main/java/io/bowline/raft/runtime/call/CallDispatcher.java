@@ -1,33 +1,32 @@
 package io.bowline.raft.runtime.call;
 
-import java.util.function.LongFunction;
-import java.util.function.IntSupplier;
-import java.util.function.LongPredicate;
-import java.util.function.Supplier;
-import java.util.OptionalInt;
-import java.time.Duration;
-import io.bowline.raft.runtime.service.BuiltInCommand;
-import io.bowline.raft.runtime.service.LeaderService;
-import io.bowline.raft.runtime.call.AttemptResult.Answered;
-import io.bowline.raft.runtime.call.AttemptResult.Failed;
-import io.bowline.raft.runtime.call.AttemptResult.Unusable;
-import io.bowline.raft.logging.CauseChain;
 import io.bowline.raft.model.CommandTooLargeException;
 import io.bowline.raft.model.Outcome;
 import io.bowline.raft.model.Payload;
+import io.bowline.raft.runtime.call.AttemptResult.Answered;
+import io.bowline.raft.runtime.call.AttemptResult.Failed;
+import io.bowline.raft.runtime.call.AttemptResult.Unusable;
 import io.bowline.raft.runtime.call.CallStore.ReadyCall;
 import io.bowline.raft.runtime.exec.Actor;
 import io.bowline.raft.runtime.exec.ExceptionRedactor;
 import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
 import io.bowline.raft.runtime.exec.WakeupTimer;
+import io.bowline.raft.runtime.service.BuiltInCommand;
+import io.bowline.raft.runtime.service.LeaderService;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.IntSupplier;
+import java.util.function.LongFunction;
+import java.util.function.LongPredicate;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -70,7 +69,10 @@ public final class CallDispatcher extends Actor implements LeaderService {
   ///
   /// @param leads tests whether the node leads a term
   /// @param leaderships returns the proposer for a term
-  public record Node(LongPredicate leads, IntSupplier featureLevel, LongFunction<BuiltInCommand.Proposer> leaderships) {}
+  public record Node(
+      LongPredicate leads,
+      IntSupplier featureLevel,
+      LongFunction<BuiltInCommand.Proposer> leaderships) {}
 
   /// How often time limits are checked, refused outcomes are proposed again, and the status is
   /// updated.
@@ -117,10 +119,7 @@ public final class CallDispatcher extends Actor implements LeaderService {
   private final List<Runnable> refused = new ArrayList<>();
 
   public CallDispatcher(
-      Node node,
-      CallStore store,
-      Performer performer,
-      GuardedEnvironment environment) {
+      Node node, CallStore store, Performer performer, GuardedEnvironment environment) {
     super(environment.executor(Stage.APPLY));
     this.node = node;
     this.performer = performer;

@@ -1,27 +1,27 @@
 package io.bowline.raft.runtime.date;
 
-import java.util.function.LongUnaryOperator;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
-import java.util.concurrent.Executor;
-import io.bowline.raft.runtime.exec.GuardedEnvironment;
-import io.bowline.raft.model.Membership;
-import io.bowline.raft.runtime.service.BuiltInProposer;
-import io.bowline.raft.runtime.service.LeaderService;
 import static io.bowline.raft.runtime.date.GroupDate.toMillis;
 
 import io.bowline.raft.model.Member;
+import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.model.Outcome;
-import io.bowline.raft.runtime.service.BuiltInCommand;
 import io.bowline.raft.runtime.exec.DeadlineTimer;
 import io.bowline.raft.runtime.exec.FailureTracker;
 import io.bowline.raft.runtime.exec.FailureTracker.Work;
+import io.bowline.raft.runtime.exec.GuardedEnvironment;
 import io.bowline.raft.runtime.exec.NodeEnvironment;
+import io.bowline.raft.runtime.service.BuiltInCommand;
+import io.bowline.raft.runtime.service.BuiltInProposer;
+import io.bowline.raft.runtime.service.LeaderService;
 import java.time.Instant;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.SortedMap;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.LongUnaryOperator;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /// Keeps the date of a group close to the clocks of a majority of its voters (protocol.md rule 46).
@@ -47,7 +47,12 @@ public final class DateCorrector implements LeaderService, HostClocks.Subscriber
   /// @param membership supplies the effective membership, on any thread
   /// @param replicatedTime converts a time of the monotonic clock
   /// @param awaitingDate holds back all proposals, or releases them
-  public record Node(NodeId id, Executor raftStage, Supplier<Membership> membership, LongUnaryOperator replicatedTime, Consumer<Boolean> awaitingDate) {}
+  public record Node(
+      NodeId id,
+      Executor raftStage,
+      Supplier<Membership> membership,
+      LongUnaryOperator replicatedTime,
+      Consumer<Boolean> awaitingDate) {}
 
   private static final long MAX_DRIFT_MILLIS = 500;
   private static final long RETRY_NANOS = 100_000_000L;
@@ -87,15 +92,21 @@ public final class DateCorrector implements LeaderService, HostClocks.Subscriber
   private volatile boolean isSuspended;
 
   /// Creates the corrector, which starts to read the clocks at [#start].
+  ///
   /// @param maxHoldNanos the election timeout
-  public DateCorrector(Node node, GuardedEnvironment environment, long maxHoldNanos, HostClocks clocks, BuiltInProposer proposer) {
+  public DateCorrector(
+      Node node,
+      GuardedEnvironment environment,
+      long maxHoldNanos,
+      HostClocks clocks,
+      BuiltInProposer proposer) {
     this.node = node;
     this.clocks = clocks;
     this.proposer = proposer;
     this.environment = environment;
     this.failures = environment.guard().failures();
     this.maxHoldNanos = maxHoldNanos;
-    this.timer = new DeadlineTimer(environment, node.raftStage(), this::onTimer);
+    this.timer = new DeadlineTimer(environment, node.raftStage()::execute, this::onTimer);
   }
 
   @Override

@@ -6,8 +6,8 @@ public interface LeaderService {
   default void start() {}
 
   /// Called on the apply stage after each batch that ends in the term which this node leads. The
-  /// leadership may end at any moment, even before this call. A service that acts on other
-  /// systems is also called on the Raft stage when the group turns out to be active.
+  /// leadership may end at any moment, even before this call. A service that acts on other systems
+  /// is also called on the Raft stage when the group turns out to be active.
   void onBatchApplied(long term);
 
   /// Called on the Raft stage after the role, term or known leader changed.

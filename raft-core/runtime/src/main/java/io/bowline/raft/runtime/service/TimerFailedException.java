@@ -1,8 +1,10 @@
 package io.bowline.raft.runtime.service;
 
 import io.bowline.raft.runtime.exec.ExceptionRedactor;
+
 /// Reports that a batch failed in a timer, and not in the command before which the timer fired.
 /// Dropping that command would not help, because the timer is in the state.
+
 public final class TimerFailedException extends RuntimeException
     implements ExceptionRedactor.SafeMessage {
   private static final long serialVersionUID = 1;

@@ -1,8 +1,10 @@
 package io.bowline.raft.runtime.service;
 
 import io.bowline.raft.runtime.exec.ExceptionRedactor;
+
 /// Reports that a batch failed on stored data that does not decode. Dropping or rejecting the
 /// command would not help, because the row stays in the state.
+
 public final class UndecodableRowException extends IllegalStateException
     implements ExceptionRedactor.SafeMessage {
   public static final String REMEDY =

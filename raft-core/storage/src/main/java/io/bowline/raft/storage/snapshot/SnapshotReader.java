@@ -135,7 +135,7 @@ public final class SnapshotReader implements Closeable {
   }
 
   /// Reads and verifies all remaining chunks.
-  void verify() throws IOException {
+  public void verify() throws IOException {
     while (current.kind() != Kind.END) {
       advance();
     }

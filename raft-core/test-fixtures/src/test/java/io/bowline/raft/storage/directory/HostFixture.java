@@ -17,7 +17,7 @@ import io.bowline.raft.protocol.SnapshotId;
 import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.RaftStorage;
 import io.bowline.raft.storage.StorageOptions;
-import io.bowline.raft.storage.StoredGroup;
+import io.bowline.raft.storage.common.StoredGroup;
 import io.bowline.raft.storage.shared.SharedLog;
 import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import io.bowline.raft.storage.snapshot.SnapshotPace;

@@ -99,7 +99,7 @@ final class DirectoryCreator {
   /// Throws unless the target directory is empty, or holds only files left by an interrupted run of
   /// the same command.
   private void requireEmpty() throws IOException {
-    UnfinishedRebuild.requireComplete(disk, directory);
+    OfflineDirectory.requireNoRebuild(disk, directory);
     Identity found = readIdentity();
     if (found != null && fence.equals(found.fence())) {
       return;

@@ -5,6 +5,7 @@ import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.common.DirectoryLock;
 import io.bowline.raft.storage.common.ServiceDirectory;
+import io.bowline.raft.storage.directory.rebuild.UnfinishedRebuild;
 import io.bowline.raft.storage.group.IdentityFile;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -8,6 +8,7 @@ import io.bowline.raft.protocol.Ballot;
 import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.common.DirectoryOwner;
+import io.bowline.raft.storage.common.StoredGroup;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
 import io.bowline.raft.storage.shared.offline.SharedLogEditor;
 import io.bowline.raft.storage.shared.offline.SharedLogInspection;
@@ -56,8 +57,7 @@ public final class HostRenewal {
       SharedLogInspection log = editor.view();
       for (GroupId group : groups) {
         if (!log.contains(group)) {
-          throw new DirectoryRefusedException(
-              Reason.NO_DIRECTORY, HostLogInspector.noSuchGroup(group));
+          throw new DirectoryRefusedException(Reason.NO_DIRECTORY, StoredGroup.noSuchGroup(group));
         }
       }
       List<GroupResult> results = new ArrayList<>();

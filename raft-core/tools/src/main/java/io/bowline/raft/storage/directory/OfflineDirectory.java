@@ -12,6 +12,7 @@ import io.bowline.raft.storage.common.DirectoryLock;
 import io.bowline.raft.storage.common.ReadErrors;
 import io.bowline.raft.storage.common.ServiceDirectory;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
+import io.bowline.raft.storage.directory.rebuild.UnfinishedRebuild;
 import io.bowline.raft.storage.group.GroupStorageProvider;
 import io.bowline.raft.storage.group.IdentityFile;
 import io.bowline.raft.storage.group.LogRecoveryHints;
@@ -52,7 +53,7 @@ final class OfflineDirectory implements Closeable {
 
   /// Takes the lock for `holder`, and reads the identity.
   static OfflineDirectory open(Disk disk, Path path, String holder) throws IOException {
-    UnfinishedRebuild.requireComplete(disk, path);
+    requireNoRebuild(disk, path);
     if (!disk.exists(path.resolve(IdentityFile.NAME))) {
       Path log = ServiceDirectory.log(path);
       String remedy = disk.exists(log) ? log.toString() : "a node's data directory";
@@ -184,7 +185,7 @@ final class OfflineDirectory implements Closeable {
 
   /// Locks a host directory, and refuses any other.
   static Closeable lockHost(Disk disk, Path directory) throws IOException {
-    UnfinishedRebuild.requireComplete(disk, directory);
+    requireNoRebuild(disk, directory);
     if (!SharedLogInspection.isHostDirectory(disk, directory)) {
       throw new DirectoryRefusedException(
           Reason.NO_DIRECTORY, directory + " is not a host directory: check the path");
@@ -198,6 +199,14 @@ final class OfflineDirectory implements Closeable {
       return DirectoryLock.acquire(disk, path, holder);
     } catch (IOException e) {
       throw lockFailure(path, e);
+    }
+  }
+
+  /// Refuses a directory that an [UnfinishedRebuild] has left incomplete.
+  static void requireNoRebuild(Disk disk, Path directory) throws IOException {
+    String reason = UnfinishedRebuild.whyIncomplete(disk, directory);
+    if (reason != null) {
+      throw new DirectoryRefusedException(DirectoryRefusedException.Reason.REBUILDING, reason);
     }
   }
 }

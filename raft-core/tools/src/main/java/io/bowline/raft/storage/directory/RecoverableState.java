@@ -9,7 +9,7 @@ import io.bowline.raft.protocol.LogShape;
 import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.protocol.TermRun;
 import io.bowline.raft.storage.Identity;
-import io.bowline.raft.storage.StoredGroup;
+import io.bowline.raft.storage.common.StoredGroup;
 import io.bowline.raft.storage.group.ExpectedLogBounds;
 import io.bowline.raft.storage.group.LogRecoveryHints;
 import io.bowline.raft.storage.group.TermVoteSlot;

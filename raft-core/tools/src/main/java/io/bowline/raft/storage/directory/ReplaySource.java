@@ -7,7 +7,7 @@ import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.GroupId;
 import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.protocol.SnapshotMeta;
-import io.bowline.raft.storage.StoredGroup;
+import io.bowline.raft.storage.common.StoredGroup;
 import io.bowline.raft.storage.directory.archive.Archive;
 import io.bowline.raft.storage.directory.archive.ArchivedBackup;
 import io.bowline.raft.storage.directory.archive.DatedEntries;

@@ -443,7 +443,7 @@ public final class Restoration implements Closeable {
 
   private static SharedLogEditor openHost(
       Disk disk, Path directory, Wish options, RandomGenerator random) throws IOException {
-    UnfinishedRebuild.requireComplete(disk, directory);
+    OfflineDirectory.requireNoRebuild(disk, directory);
     return SharedLogEditor.open(disk, directory, options.cluster(), options.node(), random);
   }
 

@@ -11,12 +11,12 @@ import io.bowline.raft.model.GroupId;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.storage.Identity;
-import io.bowline.raft.storage.StoredGroup;
 import io.bowline.raft.storage.common.EmptyDirectoryCheck;
 import io.bowline.raft.storage.common.LostReplica;
 import io.bowline.raft.storage.common.ReadErrorRecorder;
 import io.bowline.raft.storage.common.ReadErrors;
 import io.bowline.raft.storage.common.RebuildJournal;
+import io.bowline.raft.storage.common.StoredGroup;
 import io.bowline.raft.storage.directory.DirectoryRefusedException.Reason;
 import io.bowline.raft.storage.directory.disaster.Directory;
 import io.bowline.raft.storage.directory.disaster.Report;
@@ -26,6 +26,7 @@ import io.bowline.raft.storage.directory.disaster.Source.Flag;
 import io.bowline.raft.storage.directory.disaster.Source.Kind;
 import io.bowline.raft.storage.directory.disaster.host.LogStore;
 import io.bowline.raft.storage.directory.disaster.host.LogStore.Owner;
+import io.bowline.raft.storage.directory.rebuild.UnfinishedRebuild;
 import io.bowline.raft.storage.group.GroupStorageProvider;
 import io.bowline.raft.storage.group.PeersFile;
 import io.bowline.raft.storage.group.TermVoteFile;
@@ -110,7 +111,7 @@ final class StoppedLogs implements LogStore.Logs {
     if (isFenced || journal.phase() == RebuildJournal.Phase.CREATING) {
       return;
     }
-    UnfinishedRebuild.requireComplete(disk, path);
+    OfflineDirectory.requireNoRebuild(disk, path);
     List<String> data = EmptyDirectoryCheck.findData(disk, path);
     if (data.isEmpty()) {
       return;

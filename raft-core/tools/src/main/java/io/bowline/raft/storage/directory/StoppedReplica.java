@@ -10,7 +10,7 @@ import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.protocol.EntryBatch.MembershipAt;
 import io.bowline.raft.protocol.TermRun;
 import io.bowline.raft.storage.Identity;
-import io.bowline.raft.storage.StoredGroup;
+import io.bowline.raft.storage.common.StoredGroup;
 import io.bowline.raft.storage.directory.disaster.Directory;
 import io.bowline.raft.storage.directory.disaster.Entries;
 import io.bowline.raft.storage.directory.disaster.Report.Replacement;

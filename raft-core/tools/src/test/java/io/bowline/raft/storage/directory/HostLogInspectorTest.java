@@ -6,6 +6,7 @@ import static io.bowline.raft.storage.directory.StorageFixture.NODE;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.bowline.raft.disk.FileDisk;
+import io.bowline.raft.storage.directory.inspect.HostLogInspector;
 import io.bowline.raft.storage.segmented.SegmentedStorage;
 import java.io.IOException;
 import java.nio.file.Path;

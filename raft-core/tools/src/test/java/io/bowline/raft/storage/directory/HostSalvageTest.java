@@ -20,7 +20,7 @@ import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.protocol.EntryBatch.MembershipAt;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RaftStorage;
-import io.bowline.raft.storage.StoredGroup;
+import io.bowline.raft.storage.common.StoredGroup;
 import io.bowline.raft.storage.directory.disaster.Source.Flag;
 import io.bowline.raft.storage.shared.DestroyJournal;
 import io.bowline.raft.storage.shared.SharedLog;

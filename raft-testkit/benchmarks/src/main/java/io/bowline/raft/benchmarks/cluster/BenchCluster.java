@@ -5,7 +5,6 @@ import io.bowline.raft.benchmarks.measure.SystemStats;
 import io.bowline.raft.client.RaftClient;
 import io.bowline.raft.client.RaftClientBuilder;
 import io.bowline.raft.fixtures.NodeArguments;
-import io.bowline.raft.fixtures.NodeProcess;
 import io.bowline.raft.fixtures.OpenSslCa;
 import io.bowline.raft.fixtures.ProcessCluster;
 import io.bowline.raft.fixtures.Report;
@@ -84,14 +83,6 @@ public final class BenchCluster implements AutoCloseable {
     return tls == null
         ? GrpcClientTransport.plaintext()
         : GrpcClientTransport.builder().tls(tls).build();
-  }
-
-  /// Pins the servers to CPU 0 and this process to CPU 1.
-  public void pinToSeparateCpus() {
-    for (int number = 0; number < nodes.size(); number++) {
-      NodeProcess.pin(nodes.process(number).pid(), "0");
-    }
-    NodeProcess.pin(ProcessHandle.current().pid(), "1");
   }
 
   /// Returns a client builder that still needs a transport.

@@ -14,7 +14,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/// Options and steps shared by the benchmarks that restart nodes under load.
+/// The options and steps with which [LeaderKillBenchmark] restarts nodes under load.
 final class RestartBenchmarkSupport {
   /// JVM flags that keep the servers' JVM effects out of the measurement. The C2 compiler is off,
   /// because it occupies two CPUs for a minute after each start. The heap is pre-touched to avoid

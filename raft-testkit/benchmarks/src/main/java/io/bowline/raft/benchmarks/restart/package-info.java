@@ -1,4 +1,4 @@
-/// Benchmarks of failover, rolling restarts and log recovery.
+/// The benchmark of failover.
 @NullMarked
 package io.bowline.raft.benchmarks.restart;
 

@@ -1,4 +1,4 @@
-/// Benchmarks of read modes, watchers and many clients.
+/// Benchmarks of read modes and watchers.
 @NullMarked
 package io.bowline.raft.benchmarks.throughput;
 

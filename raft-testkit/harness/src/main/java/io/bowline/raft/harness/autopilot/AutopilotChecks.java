@@ -1,10 +1,10 @@
 package io.bowline.raft.harness.autopilot;
 
-import io.bowline.raft.testkit.checks.leader.MembershipChangeChecks;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.protocol.EntryBatch.MembershipAt;
+import io.bowline.raft.testkit.checks.leader.MembershipChangeChecks;
 import io.bowline.raft.testkit.checks.model.ReferenceQuorum;
 import io.bowline.raft.testkit.checks.safety.ProtocolChecks;
 import io.bowline.raft.testkit.engine.Names;
@@ -32,8 +32,7 @@ final class AutopilotChecks {
   /// Only the first read counts, because the network may deliver a report of any age.
   private final Map<Read, Long> firstReadAt = new HashMap<>();
 
-  AutopilotChecks(
-      Simulation simulation, ProtocolChecks protocol, MembershipChangeChecks changes) {
+  AutopilotChecks(Simulation simulation, ProtocolChecks protocol, MembershipChangeChecks changes) {
     this.simulation = simulation;
     this.protocol = protocol;
     changes.expectAutopilot();

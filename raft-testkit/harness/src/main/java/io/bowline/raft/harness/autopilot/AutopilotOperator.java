@@ -1,12 +1,12 @@
 package io.bowline.raft.harness.autopilot;
 
-import io.bowline.raft.testkit.cluster.SimulatedNode;
-import io.bowline.raft.testkit.cluster.DiskCopy;
-import io.bowline.raft.testkit.cluster.Cluster;
-import io.bowline.raft.testkit.cluster.Orchestrator;
 import io.bowline.raft.AutopilotConfig;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.testkit.cluster.Cluster;
+import io.bowline.raft.testkit.cluster.DiskCopy;
+import io.bowline.raft.testkit.cluster.Orchestrator;
+import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.cluster.settings.ClusterSettings;
 import io.bowline.raft.testkit.engine.Names;
 import io.bowline.raft.testkit.engine.Prng;

@@ -1,9 +1,9 @@
 package io.bowline.raft.harness.checks;
 
+import io.bowline.raft.harness.autopilot.AutopilotOperator;
 import io.bowline.raft.model.Member;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.testkit.checks.model.ReferenceMembershipHistory;
-import io.bowline.raft.harness.autopilot.AutopilotOperator;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.engine.Prng;

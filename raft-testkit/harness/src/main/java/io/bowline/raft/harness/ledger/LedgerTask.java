@@ -1,10 +1,10 @@
 package io.bowline.raft.harness.ledger;
 
-import io.bowline.raft.testkit.workload.LedgerOp;
-import io.bowline.raft.testkit.workload.LedgerAnswer;
-import io.bowline.raft.testkit.workload.Ledger;
 import io.bowline.raft.LeaderTask;
 import io.bowline.raft.Leadership;
+import io.bowline.raft.testkit.workload.Ledger;
+import io.bowline.raft.testkit.workload.LedgerAnswer;
+import io.bowline.raft.testkit.workload.LedgerOp;
 import org.jspecify.annotations.Nullable;
 
 /// The leader task of one [Ledger] process. It proposes a few commands in a row, and ignores the

@@ -1,9 +1,9 @@
 package io.bowline.raft.harness.ledger;
 
-import io.bowline.raft.testkit.workload.LedgerOp;
-import io.bowline.raft.testkit.workload.Ledger;
 import io.bowline.raft.TimerMap;
 import io.bowline.raft.testkit.engine.Prng;
+import io.bowline.raft.testkit.workload.Ledger;
+import io.bowline.raft.testkit.workload.LedgerOp;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;

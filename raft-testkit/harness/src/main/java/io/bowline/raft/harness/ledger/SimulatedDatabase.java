@@ -1,7 +1,5 @@
 package io.bowline.raft.harness.ledger;
 
-import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
-import io.bowline.raft.testkit.checks.calls.FaultableDatabase;
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.ComparableState;
 import io.bowline.raft.Snapshottable;
@@ -10,6 +8,8 @@ import io.bowline.raft.SyncableState;
 import io.bowline.raft.TimedStateMachine;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.StateRecord;
+import io.bowline.raft.testkit.checks.calls.FaultableDatabase;
+import io.bowline.raft.testkit.checks.calls.ServiceRunContext;
 import io.bowline.raft.testkit.engine.Prng;
 import io.bowline.raft.testkit.proxy.StateMachineProxy;
 import io.bowline.raft.testkit.service.Replica;
@@ -92,7 +92,8 @@ public final class SimulatedDatabase<C, R>
   /// Gives each node of a run such a database. Call this before any node starts.
   ///
   /// @param heldBatchBytes see [#setHeldBatchBytes]
-  public static <C, R> void install(ServiceRunContext<C, R> service, int paddingBytes, int heldBatchBytes) {
+  public static <C, R> void install(
+      ServiceRunContext<C, R> service, int paddingBytes, int heldBatchBytes) {
     service.useDatabases(() -> {
       var database = new SimulatedDatabase<C, R>(service.application()::replica, paddingBytes);
       database.setHeldBatchBytes(heldBatchBytes);

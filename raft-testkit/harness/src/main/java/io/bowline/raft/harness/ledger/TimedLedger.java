@@ -1,32 +1,19 @@
 package io.bowline.raft.harness.ledger;
 
-import io.bowline.raft.testkit.workload.LedgerAnswer;
-import io.bowline.raft.testkit.workload.LedgerOp;
-import io.bowline.raft.testkit.workload.Ledger;
 import io.bowline.raft.CommittedBatch;
-import io.bowline.raft.ComparableState;
 import io.bowline.raft.LeaderTask;
-import io.bowline.raft.QueryableStateMachine;
-import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateSnapshot;
 import io.bowline.raft.TimedStateMachine;
-import io.bowline.raft.model.Codec;
-import io.bowline.raft.model.QueryType;
 import io.bowline.raft.testkit.engine.Prng;
-import io.bowline.raft.testkit.linearizability.Model;
-import io.bowline.raft.testkit.service.QueryWorkload;
 import io.bowline.raft.testkit.service.Replica;
-import io.bowline.raft.testkit.service.Request;
-import io.bowline.raft.testkit.service.Served;
+import io.bowline.raft.testkit.workload.Ledger;
+import io.bowline.raft.testkit.workload.LedgerAnswer;
+import io.bowline.raft.testkit.workload.LedgerOp;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
-import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalLong;
-import java.util.random.RandomGenerator;
 
 /// A [Ledger] with timers and a leader task.
 public final class TimedLedger extends Ledger {

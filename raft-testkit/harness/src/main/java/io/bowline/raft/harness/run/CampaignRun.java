@@ -1,7 +1,7 @@
 package io.bowline.raft.harness.run;
 
-import io.bowline.raft.harness.ledger.TimedLedger;
 import io.bowline.raft.harness.groups.ManyGroupsRun;
+import io.bowline.raft.harness.ledger.TimedLedger;
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.RunReport;
 import io.bowline.raft.testkit.SimulatedRun;

@@ -1,12 +1,12 @@
 package io.bowline.raft.harness.run;
 
 import io.bowline.raft.harness.autopilot.AutopilotOperator;
-import io.bowline.raft.harness.ledger.SimulatedDatabase;
 import io.bowline.raft.harness.checks.ArchiveChecks;
 import io.bowline.raft.harness.checks.ConvergenceChecks;
 import io.bowline.raft.harness.checks.IdleResourceChecks;
 import io.bowline.raft.harness.checks.SimulatedArchiver;
 import io.bowline.raft.harness.faultfree.FaultFreeChecks;
+import io.bowline.raft.harness.ledger.SimulatedDatabase;
 import io.bowline.raft.model.Membership;
 import io.bowline.raft.testkit.RunPlan;
 import io.bowline.raft.testkit.cluster.Cluster;
@@ -119,7 +119,8 @@ final class LedgerExtension implements RunExtension {
   public void prepare(Cluster cluster, ClusterSettings settings) {
     this.cluster = cluster;
     if (usesDatabase) {
-      SimulatedDatabase.install(cluster.service(), hasTightVolumes ? Nemesis.TIGHT_STATE_BYTES : 0, heldBatchBytes);
+      SimulatedDatabase.install(
+          cluster.service(), hasTightVolumes ? Nemesis.TIGHT_STATE_BYTES : 0, heldBatchBytes);
     }
     FaultFreeChecks.install(cluster, settings);
     if (given != null

@@ -1,9 +1,9 @@
 package io.bowline.raft.harness.faultfree;
 
-import io.bowline.raft.harness.ledger.SimulatedDatabase;
 import static io.bowline.raft.harness.checks.Violations.assertViolation;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.bowline.raft.harness.ledger.SimulatedDatabase;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.model.FoundingId;
 import io.bowline.raft.model.Outcome;

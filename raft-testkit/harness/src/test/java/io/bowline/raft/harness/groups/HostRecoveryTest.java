@@ -14,7 +14,7 @@ import io.bowline.raft.model.GroupSettings;
 import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.protocol.LogShape;
-import io.bowline.raft.storage.StoredGroup;
+import io.bowline.raft.storage.common.StoredGroup;
 import io.bowline.raft.storage.directory.HostRenewal;
 import io.bowline.raft.storage.directory.Restoration;
 import io.bowline.raft.storage.shared.offline.SharedLogInspection;

@@ -31,7 +31,7 @@ public final class NodeStartupPolicy {
 
   // The following fields describe the machine's current disk, and are reset when it gets a new
   // one.
-  boolean isRetired;
+  public boolean isRetired;
   boolean isOldCopy;
   boolean hasOtherNodesDisk;
 

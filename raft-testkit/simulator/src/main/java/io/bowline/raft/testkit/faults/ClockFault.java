@@ -1,6 +1,7 @@
 package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.model.NodeId;
+import io.bowline.raft.testkit.checks.coverage.FaultMark;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.engine.SimulatedClock;
 import io.bowline.raft.testkit.simulation.FaultArea;

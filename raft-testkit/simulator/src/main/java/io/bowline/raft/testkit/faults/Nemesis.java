@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit.faults;
 
+import io.bowline.raft.testkit.checks.coverage.FaultMark;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.cluster.settings.ClusterSettings;

@@ -3,6 +3,7 @@ package io.bowline.raft.testkit.faults;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.protocol.Message;
 import io.bowline.raft.runtime.exec.NodeEnvironment.Stage;
+import io.bowline.raft.testkit.checks.coverage.FaultMark;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.SimulatedNode;
 import io.bowline.raft.testkit.cluster.process.SimulatedEnvironment;

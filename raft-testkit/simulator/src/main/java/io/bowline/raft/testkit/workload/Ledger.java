@@ -2,11 +2,9 @@ package io.bowline.raft.testkit.workload;
 
 import io.bowline.raft.CommittedBatch;
 import io.bowline.raft.ComparableState;
-import io.bowline.raft.LeaderTask;
 import io.bowline.raft.QueryableStateMachine;
 import io.bowline.raft.Snapshottable;
 import io.bowline.raft.StateSnapshot;
-import io.bowline.raft.TimedStateMachine;
 import io.bowline.raft.model.Codec;
 import io.bowline.raft.model.QueryType;
 import io.bowline.raft.testkit.engine.Prng;
@@ -14,15 +12,12 @@ import io.bowline.raft.testkit.linearizability.Model;
 import io.bowline.raft.testkit.service.QueryWorkload;
 import io.bowline.raft.testkit.service.Replica;
 import io.bowline.raft.testkit.service.Request;
-import io.bowline.raft.testkit.service.Served;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.random.RandomGenerator;
 
 /// The simulator's built-in service. Each account has a sum and a hash chain of its commands, so a
@@ -44,7 +39,6 @@ public class Ledger implements SyntheticService<LedgerOp, LedgerAnswer> {
   /// The workload is divided into phases of this many commands. Some phases generate larger
   /// commands than the others.
   private static final int COMMANDS_PER_PHASE = 64;
-
 
   /// Reads an account on a view.
   private static final QueryType<Long, LedgerAnswer> ACCOUNT =

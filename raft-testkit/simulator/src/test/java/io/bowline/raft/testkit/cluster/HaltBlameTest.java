@@ -15,7 +15,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 /// Tests whom an unexplained halt accuses. The simulator decides by the reason's text, which only a
 /// bug in Bowline produces, so the test also checks that the runtime's source still has that text.
 class HaltBlameTest {
-  private static final Path RUNTIME = Path.of("../../raft-core/runtime/src/main/java/io/bowline/raft/runtime");
+  private static final Path RUNTIME =
+      Path.of("../../raft-core/runtime/src/main/java/io/bowline/raft/runtime");
 
   private static void assertHaltAccuses(FailureKind kind, String reason) {
     Cluster cluster = new Cluster(new Simulation(1), ClusterSettings.faultFree(1, 1), new Ledger());

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.bowline.raft.model.NodeId;
 import io.bowline.raft.storage.StorageOptions;
 import io.bowline.raft.testkit.checks.calls.CheckedCallHistory;
+import io.bowline.raft.testkit.checks.coverage.FaultMark;
 import io.bowline.raft.testkit.cluster.Cluster;
 import io.bowline.raft.testkit.cluster.settings.ClusterSettings;
 import io.bowline.raft.testkit.cluster.settings.NodeSettings;

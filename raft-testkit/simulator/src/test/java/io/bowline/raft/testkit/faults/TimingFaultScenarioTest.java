@@ -9,6 +9,7 @@ import io.bowline.raft.protocol.ClientRequest;
 import io.bowline.raft.protocol.SessionHeader;
 import io.bowline.raft.protocol.SessionKey;
 import io.bowline.raft.testkit.checks.coverage.ElectionCoverage;
+import io.bowline.raft.testkit.checks.coverage.FaultMark;
 import io.bowline.raft.testkit.checks.coverage.LogCoverage;
 import io.bowline.raft.testkit.checks.coverage.ReplicationCoverage;
 import io.bowline.raft.testkit.cluster.Cluster;

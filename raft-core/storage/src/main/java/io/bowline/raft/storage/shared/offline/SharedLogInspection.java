@@ -7,7 +7,7 @@ import io.bowline.raft.model.Incarnation;
 import io.bowline.raft.protocol.BootId;
 import io.bowline.raft.protocol.EntryBatch;
 import io.bowline.raft.storage.RecoveryReport;
-import io.bowline.raft.storage.StoredGroup;
+import io.bowline.raft.storage.common.StoredGroup;
 import io.bowline.raft.storage.shared.ExtentReader;
 import io.bowline.raft.storage.shared.GroupLogIndex;
 import io.bowline.raft.storage.shared.LiveRecordIndex;

@@ -1,9 +1,9 @@
 package io.bowline.raft.testkit.junit.conformance;
 
-import io.bowline.raft.testkit.network.SimulatedNetwork;
-import io.bowline.raft.testkit.network.NetworkSettings;
 import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.Simulation;
+import io.bowline.raft.testkit.network.NetworkSettings;
+import io.bowline.raft.testkit.network.SimulatedNetwork;
 import io.bowline.raft.transport.Transport;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;

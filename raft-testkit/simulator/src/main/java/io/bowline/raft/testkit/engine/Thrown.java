@@ -1,4 +1,4 @@
-package io.bowline.raft.testkit.simulation;
+package io.bowline.raft.testkit.engine;
 
 import io.bowline.raft.logging.CauseChain;
 import org.jspecify.annotations.Nullable;

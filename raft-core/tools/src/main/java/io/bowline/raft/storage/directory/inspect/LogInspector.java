@@ -1,4 +1,4 @@
-package io.bowline.raft.storage.directory;
+package io.bowline.raft.storage.directory.inspect;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
@@ -10,6 +10,7 @@ import io.bowline.raft.protocol.SnapshotMeta;
 import io.bowline.raft.storage.Identity;
 import io.bowline.raft.storage.RecoveryReport;
 import io.bowline.raft.storage.StorageOptions;
+import io.bowline.raft.storage.directory.DirectoryInspector;
 import io.bowline.raft.storage.group.ExpectedLogBounds;
 import io.bowline.raft.storage.group.GroupStorageProvider;
 import io.bowline.raft.storage.group.TermVoteFile;

@@ -1,4 +1,4 @@
-package io.bowline.raft.testkit.faults;
+package io.bowline.raft.testkit.checks.coverage;
 
 import io.bowline.raft.testkit.engine.Mark;
 import io.bowline.raft.testkit.simulation.FaultArea;

@@ -1,11 +1,12 @@
-package io.bowline.raft.storage.directory;
+package io.bowline.raft.storage.directory.inspect;
 
 import io.bowline.raft.disk.Disk;
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.GroupId;
-import io.bowline.raft.storage.StoredGroup;
 import io.bowline.raft.storage.common.DirectoryLock;
+import io.bowline.raft.storage.common.StoredGroup;
+import io.bowline.raft.storage.directory.rebuild.UnfinishedRebuild;
 import io.bowline.raft.storage.shared.offline.SharedLogInspection;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -46,12 +47,6 @@ public final class HostLogInspector {
     }
   }
 
-  static String noSuchGroup(GroupId group) {
-    return "the directory does not store group '"
-        + group
-        + "': list its groups with bowline log groups";
-  }
-
   /// Verifies the entire log like [#read()], and returns one group's entries.
   ///
   /// @throws IllegalArgumentException if the directory does not store the group
@@ -59,7 +54,7 @@ public final class HostLogInspector {
     try {
       SharedLogInspection log = SharedLogInspection.open(disk, directory);
       if (!log.contains(group)) {
-        throw new IllegalArgumentException(noSuchGroup(group));
+        throw new IllegalArgumentException(StoredGroup.noSuchGroup(group));
       }
       StoredGroup stored = log.group(group);
       return new LogInspector.Log(

@@ -1,9 +1,12 @@
-package io.bowline.raft.storage.snapshot;
+package io.bowline.raft.storage.directory.inspect;
 
 import io.bowline.raft.disk.FileDisk;
 import io.bowline.raft.disk.StorageException;
 import io.bowline.raft.model.EntryId;
 import io.bowline.raft.protocol.SnapshotMeta;
+import io.bowline.raft.storage.snapshot.SnapshotFiles;
+import io.bowline.raft.storage.snapshot.SnapshotPace;
+import io.bowline.raft.storage.snapshot.SnapshotReader;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
