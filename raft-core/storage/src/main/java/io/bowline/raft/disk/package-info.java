@@ -1,4 +1,4 @@
-/// File system access: the `Disk` interface, its local implementation, and the exceptions of
+/// File system access: the [Disk] interface, its local implementation, and the exceptions of
 /// storage. Depends only on Bowline's logging.
 @NullMarked
 package io.bowline.raft.disk;

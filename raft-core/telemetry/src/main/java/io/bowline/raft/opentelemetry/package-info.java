@@ -1,4 +1,4 @@
-/// Traces commands through `OpenTelemetryTracer`, which runs on caller and node threads.
+/// Traces commands through [OpenTelemetryTracer], which runs on caller and node threads.
 /// OpenTelemetry is an optional dependency that only this package needs.
 @NullMarked
 package io.bowline.raft.opentelemetry;

@@ -21,7 +21,7 @@ import io.bowline.raft.testkit.engine.ProcessLifetime;
 import io.bowline.raft.testkit.engine.SimulatedClock;
 import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.engine.Spent;
-import io.bowline.raft.testkit.engine.Thrown;
+import io.bowline.raft.testkit.simulation.Thrown;
 import io.bowline.raft.testkit.workload.ForeignCode;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

@@ -6,6 +6,7 @@ import io.bowline.raft.runtime.exec.ExceptionRedactor;
 import io.bowline.raft.runtime.exec.FailureTracker;
 import io.bowline.raft.testkit.simulation.RunObserver;
 import io.bowline.raft.testkit.simulation.SimulationFailure;
+import io.bowline.raft.testkit.simulation.Thrown;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Comparator;

@@ -10,9 +10,9 @@ import io.bowline.raft.testkit.cluster.settings.ClientSettings;
 import io.bowline.raft.testkit.cluster.settings.NodeSettings;
 import io.bowline.raft.testkit.engine.Marks;
 import io.bowline.raft.testkit.engine.Simulation;
-import io.bowline.raft.testkit.engine.Thrown;
 import io.bowline.raft.testkit.service.Seam;
 import io.bowline.raft.testkit.simulation.FaultArea;
+import io.bowline.raft.testkit.simulation.Thrown;
 
 /// Faults in user code: the state machine, codecs, listener, metrics sink, callbacks and callback
 /// executor. A failure must affect only the call concerned. If `apply` throws, only that node may

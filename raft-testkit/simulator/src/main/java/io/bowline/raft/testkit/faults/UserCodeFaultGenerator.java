@@ -1,8 +1,8 @@
 package io.bowline.raft.testkit.faults;
 
 import io.bowline.raft.testkit.engine.Prng;
-import io.bowline.raft.testkit.engine.Thrown;
 import io.bowline.raft.testkit.service.Seam;
+import io.bowline.raft.testkit.simulation.Thrown;
 
 /// Generates user code faults for [FaultGenerator].
 final class UserCodeFaultGenerator {

@@ -2,8 +2,8 @@ package io.bowline.raft.testkit.workload;
 
 import io.bowline.raft.testkit.engine.Marks;
 import io.bowline.raft.testkit.engine.Simulation;
-import io.bowline.raft.testkit.engine.Thrown;
 import io.bowline.raft.testkit.service.Seam;
+import io.bowline.raft.testkit.simulation.Thrown;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;

@@ -1,4 +1,4 @@
-package io.bowline.raft.testkit.engine;
+package io.bowline.raft.testkit.simulation;
 
 import io.bowline.raft.logging.CauseChain;
 import org.jspecify.annotations.Nullable;
