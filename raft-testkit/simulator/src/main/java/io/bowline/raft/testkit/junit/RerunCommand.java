@@ -1,5 +1,6 @@
 package io.bowline.raft.testkit.junit;
 
+import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -7,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Builds the Maven command that reruns one test from the project root.
 ///
-/// @param root the outermost directory with a `pom.xml`, or `null` outside a Maven build
+/// @param root the directory of the outermost enclosing project, or `null` outside a Maven build
 /// @param module the directory of the module in which the test runs
 record RerunCommand(@Nullable Path root, Path module) {
   static RerunCommand forWorkingDirectory() {
@@ -15,11 +16,26 @@ record RerunCommand(@Nullable Path root, Path module) {
   }
 
   static RerunCommand forModule(Path module) {
-    Path root = null;
-    for (Path up = module; up != null && Files.exists(up.resolve("pom.xml")); up = up.getParent()) {
-      root = up;
+    if (!Files.exists(module.resolve("pom.xml"))) {
+      return new RerunCommand(null, module);
+    }
+    Path root = module;
+    for (Path up = module.getParent(); up != null; up = up.getParent()) {
+      if (Files.exists(up.resolve("pom.xml")) && (up.equals(root.getParent()) || lists(up, root))) {
+        root = up;
+      }
     }
     return new RerunCommand(root, module);
+  }
+
+  /// Whether the project's POM names the module. A folder without a POM may lie between the two.
+  private static boolean lists(Path project, Path module) {
+    String name = project.relativize(module).toString().replace('\\', '/');
+    try {
+      return Files.readString(project.resolve("pom.xml")).contains(">" + name + "</");
+    } catch (IOException _) {
+      return false;
+    }
   }
 
   /// Returns a command such as `mvn -q test -Dtest=BankSimTest#keepsBalance`.

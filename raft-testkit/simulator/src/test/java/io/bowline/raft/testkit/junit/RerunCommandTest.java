@@ -44,6 +44,18 @@ class RerunCommandTest {
   }
 
   @Test
+  void projectAboveAPlainFolderIsTheRootOnlyIfItListsTheModule() throws IOException {
+    Path module = Files.createDirectories(root.resolve("apps/bank"));
+    Files.createFile(module.resolve("pom.xml"));
+
+    Files.writeString(root.resolve("pom.xml"), "<module>other</module>");
+    assertThat(commandFor(module)).startsWith("mvn -q test ");
+
+    Files.writeString(root.resolve("pom.xml"), "<module>apps/bank</module>");
+    assertThat(commandFor(module)).startsWith("mvn -q -pl apps/bank -am ");
+  }
+
+  @Test
   void filePathsAreRelativeToProjectRoot() throws IOException {
     Path module = Files.createDirectories(root.resolve("bank"));
     Files.createFile(root.resolve("pom.xml"));
