@@ -73,6 +73,18 @@ class BatchLingerTest {
   }
 
   @Test
+  void waitsAtMostAMillisecondOnASlowDiskWithJitter() {
+    runRounds(1, CALLERS, MILLI);
+    runRounds(20, CALLERS, 5 * MILLI);
+    node.propose(1);
+    assertThat(node.outcomes).isEmpty();
+
+    environment.advance(MILLI);
+
+    assertThat(node.outcomes).singleElement().matches(BatchLingerTest::isCommitted);
+  }
+
+  @Test
   void doesNotWaitIfAllRoundsAreSlow() {
     runRounds(20, CALLERS, MILLI);
 

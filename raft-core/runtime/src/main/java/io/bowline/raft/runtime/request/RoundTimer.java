@@ -16,7 +16,9 @@ final class RoundTimer {
   /// The fastest round is forgotten after one to two such periods, because distances change.
   private static final long FASTEST_ROUND_PERIOD_NANOS = 2_000_000_000L;
 
-  private static final long MAX_LINGER_NANOS = 10_000_000;
+  /// The most that waiting may cost a bystander. A disk's jitter can pass for a queue, and a read
+  /// beside writes waits with them, although its own round is short.
+  private static final long MAX_LINGER_NANOS = 1_000_000;
 
   /// The number of rounds that the moving average covers.
   static final int RECENT_ROUNDS = 8;
@@ -77,7 +79,7 @@ final class RoundTimer {
   }
 
   /// Returns how long calls may wait for others to share their round. It is 0 unless rounds queue,
-  /// and adds at most two rounds to a call's latency.
+  /// and adds at most two rounds or a millisecond to a call's latency.
   long maxLingerNanos() {
     return Math.min(Math.min(8 * queueingNanos(), 2 * usualNanos), MAX_LINGER_NANOS);
   }
