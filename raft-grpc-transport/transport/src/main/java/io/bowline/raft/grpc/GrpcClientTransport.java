@@ -7,6 +7,7 @@ import io.bowline.raft.grpc.internal.client.GrpcClientConnection;
 import io.bowline.raft.grpc.internal.client.TokenFetcher;
 import io.bowline.raft.grpc.internal.net.DependencyCheck;
 import io.bowline.raft.grpc.internal.net.HostPort;
+import io.bowline.raft.grpc.internal.net.NettyClientLoops;
 import io.bowline.raft.grpc.internal.net.SystemScheduler;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
 import io.bowline.raft.model.internal.Problems;
@@ -18,6 +19,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -46,7 +48,7 @@ public final class GrpcClientTransport implements ClientTransport {
           new DeferredConnection.DialQueue(),
           new DaemonThreadFactory("bowline-grpc-client-token"));
 
-  private volatile boolean closed;
+  private final AtomicBoolean closed = new AtomicBoolean();
 
   private GrpcClientTransport(Builder builder) {
     this.tokens = builder.token == null ? null : new TokenFetcher(builder.token, System::nanoTime);
@@ -63,6 +65,8 @@ public final class GrpcClientTransport implements ClientTransport {
             builder.queueBytes,
             connections::remove);
     accessControl.open();
+    // Without this, the threads would end and start again between the dials of an outage.
+    NettyClientLoops.SHARED.retain();
   }
 
   /// Returns a builder, which needs [Builder#tls] or [Builder#plaintext].
@@ -82,7 +86,7 @@ public final class GrpcClientTransport implements ClientTransport {
   @Override
   public Connection connect(String address, Listener listener) {
     HostPort.parse("node address", address);
-    if (closed) {
+    if (closed.get()) {
       throw new IllegalStateException("the client transport is closed");
     }
     return tokens == null
@@ -107,7 +111,7 @@ public final class GrpcClientTransport implements ClientTransport {
     connections.add(connection);
     beforeEvents.accept(connection);
     connection.dial(headers);
-    if (closed) {
+    if (closed.get()) {
       connection.close();
     }
     return connection;
@@ -155,11 +159,14 @@ public final class GrpcClientTransport implements ClientTransport {
 
   @Override
   public void close() {
-    closed = true;
+    if (closed.getAndSet(true)) {
+      return;
+    }
     connections.forEach(GrpcClientConnection::close);
     tokenThread.shutdown();
     timer.close();
     accessControl.close();
+    NettyClientLoops.SHARED.release();
   }
 
   /// Configures a client transport. [#build] reports all invalid settings together.

@@ -29,15 +29,14 @@ final class ClientStreamRelay implements AutoCloseable {
   final AtomicInteger requestBytes = new AtomicInteger();
   final AtomicInteger replyMessages = new AtomicInteger();
 
-  /// Drops the request to share a stream, which a client with a long token does not send.
+  /// Drops the request to share a stream, so that the node does not agree to it.
   volatile boolean hidesSharing;
 
   private final ManagedChannel node;
   private final Server server;
 
   ClientStreamRelay(String address) throws IOException {
-    node =
-        GrpcChannels.open(address, 16 << 20, new AccessControl(null, null, Authorizer.ALL_GROUPS));
+    node = GrpcChannels.forOperator(address, new AccessControl(null, null, Authorizer.ALL_GROUPS));
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .addService(

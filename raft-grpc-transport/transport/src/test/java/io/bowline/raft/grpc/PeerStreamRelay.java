@@ -31,8 +31,7 @@ final class PeerStreamRelay implements AutoCloseable {
   private final Server server;
 
   PeerStreamRelay(String address) throws IOException {
-    node =
-        GrpcChannels.open(address, 16 << 20, new AccessControl(null, null, Authorizer.ALL_GROUPS));
+    node = GrpcChannels.forOperator(address, new AccessControl(null, null, Authorizer.ALL_GROUPS));
     ServerServiceDefinition.Builder service = ServerServiceDefinition.builder(RpcMethods.PEER);
     for (ConnectionKind kind : ConnectionKind.values()) {
       service.addMethod(

@@ -9,6 +9,7 @@ import io.bowline.raft.grpc.ClientConnectionTest.RecordingListener;
 import io.bowline.raft.grpc.internal.limit.ConnectionResourcePool;
 import io.bowline.raft.grpc.internal.peer.GrpcChannels;
 import io.bowline.raft.grpc.internal.tls.AccessControl;
+import io.bowline.raft.grpc.internal.wire.ClientReplyCodec;
 import io.bowline.raft.grpc.internal.wire.ClientRequestCodec;
 import io.bowline.raft.grpc.internal.wire.HelloValidator;
 import io.bowline.raft.grpc.internal.wire.LaneCodec;
@@ -40,8 +41,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /// Tests the stream that all clients of a transport share.
 class SharedClientStreamTest {
@@ -228,20 +227,57 @@ class SharedClientStreamTest {
     return new Client(transport.connect(address, events), events);
   }
 
-  @ParameterizedTest
-  @CsvSource({"false,2", "true,1"})
-  void firstRequestsArriveOnceAndNeedAMessageOnlyOnAnUnsharedStream(
-      boolean isUnshared, int clients) {
-    relay.hidesSharing = isUnshared;
-
-    for (int i = 0; i < clients; i++) {
+  @Test
+  void firstRequestsArriveOnceAndNeedNoMessageOfTheirOwn() {
+    for (int i = 0; i < 2; i++) {
       Client client = dialWithFirstRequest(relay.address(), 8);
       await().until(() -> !client.events.replies.isEmpty());
       assertThat(client.events.replies).containsExactly(echo(command(1, 8)));
     }
 
-    assertThat(node.requests).hasValue(clients);
-    assertThat(relay.requestMessages).hasValue(isUnshared ? 2 * clients : clients);
+    assertThat(node.requests).hasValue(2);
+    assertThat(relay.requestMessages).hasValue(2);
+  }
+
+  @Test
+  void clientReportsANodeThatDoesNotShareStreams() {
+    relay.hidesSharing = true;
+
+    Client client = connect(relay.address(), 1).getFirst();
+
+    assertThat(client.events.opened).isFalse();
+    assertThat(client.events.closed).singleElement().asString().contains("upgrade the node");
+  }
+
+  @Test
+  void nodeServesAStreamThatIsNotShared() throws IOException {
+    ManagedChannel channel =
+        GrpcChannels.forOperator(
+            node.transport.address(), new AccessControl(null, null, Authorizer.ALL_GROUPS));
+    try {
+      Queue<byte[]> received = new ConcurrentLinkedQueue<>();
+      var call = GrpcChannels.newStream(channel, RpcMethods.CLIENT, RpcMethods.REQUESTS);
+      call.start(
+          new ClientCall.Listener<>() {
+            @Override
+            public void onMessage(byte[] bytes) {
+              received.add(bytes);
+            }
+          },
+          new Metadata());
+      call.request(2);
+      ClientHello.Builder hello =
+          ClientHello.newBuilder().setProtocol(HelloValidator.PROTOCOL).setMaxReplyBytes(8);
+      call.sendMessage(new OutgoingProtobuf(ClientBatch.newBuilder().setHello(hello).build()));
+      call.sendMessage(ClientRequestCodec.encode(List.of(command(1, 8))));
+
+      await().until(() -> received.size() == 2);
+      assertThat(ClientReplyCodec.decode(received.remove()).hello().getShared()).isFalse();
+      assertThat(ClientReplyCodec.decode(received.remove()).replies())
+          .containsExactly(echo(command(1, 8)));
+    } finally {
+      channel.shutdownNow();
+    }
   }
 
   @Test
@@ -323,10 +359,8 @@ class SharedClientStreamTest {
   void nodeClosesAStreamThatIgnoresItsWindow() {
     node.holdAnswers = true;
     ManagedChannel channel =
-        GrpcChannels.open(
-            node.transport.address(),
-            1 << 20,
-            new AccessControl(null, null, Authorizer.ALL_GROUPS));
+        GrpcChannels.forOperator(
+            node.transport.address(), new AccessControl(null, null, Authorizer.ALL_GROUPS));
     try {
       Queue<Status> closed = new ConcurrentLinkedQueue<>();
       var call =

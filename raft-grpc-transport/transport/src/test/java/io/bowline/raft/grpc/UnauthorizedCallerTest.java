@@ -237,7 +237,7 @@ class UnauthorizedCallerTest {
   private String helloAsN2(TestHost node, Tls with) throws Exception {
     AccessControl accessControl =
         new AccessControl(Tls.contextOrNull(with), null, Authorizer.ALL_GROUPS);
-    ManagedChannel channel = GrpcChannels.open(node.transport.address(), 1 << 20, accessControl);
+    ManagedChannel channel = GrpcChannels.forOperator(node.transport.address(), accessControl);
     open.add(channel::shutdownNow);
     ClientCall<OutgoingMessage, byte[]> call =
         channel.newCall(

@@ -5,6 +5,7 @@ import static io.bowline.raft.fuzz.FuzzTarget.allowIoException;
 import com.google.protobuf.ByteString;
 import io.bowline.raft.grpc.internal.wire.ClientReplyCodec;
 import io.bowline.raft.grpc.internal.wire.ClientRequestCodec;
+import io.bowline.raft.grpc.internal.wire.EncodedBatch;
 import io.bowline.raft.grpc.internal.wire.LaneCodec;
 import io.bowline.raft.grpc.internal.wire.Packet;
 import io.bowline.raft.grpc.internal.wire.PeerBatchCodec;
@@ -115,15 +116,19 @@ final class MessageTargets {
       WatchProtocol.answerOf(new ClientReply.Done(0, 0, payload));
       allowIoException(() -> ClientRequestCodec.decode(input));
       allowIoException(() -> ClientReplyCodec.decode(input));
-      allowIoException(() -> {
-        for (LaneCodec.Received frame : LaneCodec.decode(input)) {
-          if (frame.batch() != null) {
-            allowIoException(() -> ClientRequestCodec.decode(frame.batch()));
-            allowIoException(() -> ClientReplyCodec.decode(frame.batch()));
-          }
-        }
-      });
+      allowIoException(() -> LaneCodec.decode(input, new BatchDecoder(true)));
+      allowIoException(() -> LaneCodec.decode(input, new BatchDecoder(false)));
     }
+  }
+
+  private record BatchDecoder(boolean asRequests) implements LaneCodec.Receiver {
+    @Override
+    public void onBatch(long lane, EncodedBatch batch) throws IOException {
+      var _ = asRequests ? ClientRequestCodec.decode(batch) : ClientReplyCodec.decode(batch);
+    }
+
+    @Override
+    public void onControl(long lane, LaneControl control) {}
   }
 
   static final class HostMessages implements FuzzTarget {

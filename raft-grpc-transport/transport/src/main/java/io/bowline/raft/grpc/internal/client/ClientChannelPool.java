@@ -1,6 +1,7 @@
 package io.bowline.raft.grpc.internal.client;
 
 import io.bowline.raft.grpc.internal.net.DialTimeout;
+import io.bowline.raft.grpc.internal.net.NettyClientLoops;
 import io.bowline.raft.grpc.internal.net.ReconnectBackoff;
 import io.bowline.raft.grpc.internal.net.Scheduler;
 import io.bowline.raft.grpc.internal.peer.GrpcChannels;
@@ -125,16 +126,23 @@ public final class ClientChannelPool {
   public synchronized SharedChannel acquire(String address) {
     SharedChannel shared = channels.get(address);
     if (shared == null) {
-      shared =
-          new SharedChannel(
-              address,
-              GrpcChannels.open(address, maxMessageBytes, accessControl),
-              !accessControl.isPlaintext(),
-              timer);
+      shared = new SharedChannel(address, open(address), !accessControl.isPlaintext(), timer);
       channels.put(address, shared);
     }
     shared.streams++;
     return shared;
+  }
+
+  /// Each channel retains the network threads itself, because a dial can race with the close of its
+  /// transport.
+  private ManagedChannel open(String address) {
+    NettyClientLoops.SHARED.retain();
+    try {
+      return GrpcChannels.forClient(address, maxMessageBytes, accessControl);
+    } catch (RuntimeException | Error e) {
+      NettyClientLoops.SHARED.release();
+      throw e;
+    }
   }
 
   /// Returns whether a new stream may start its handshake now; each channel allows only a limited
@@ -204,6 +212,7 @@ public final class ClientChannelPool {
       channels.remove(shared.address, shared);
     }
     shared.channel.shutdownNow();
+    NettyClientLoops.SHARED.release();
   }
 
   /// Returns how long a new stream to the address may take to complete its handshake.

@@ -59,10 +59,6 @@ public final class GrpcClientConnection
   private final String address;
   private final ClientTransport.Listener listener;
   private final ClientChannelPool.SharedChannel sharedChannel;
-
-  /// The requests that go out with the hello.
-  private final List<ClientRequest> firstRequests;
-
   private final LaneMultiplexer.Lane lane;
   private final StreamSendBuffer<ClientRequest> sendBuffer;
   private volatile boolean closed;
@@ -86,14 +82,13 @@ public final class GrpcClientConnection
     this.address = address;
     this.listener = listener;
     this.sharedChannel = sharedChannel;
-    this.firstRequests = listener.takeFirstRequests();
     this.lane =
         sharedChannel.lanes.newLane(
             ClientHello.newBuilder()
                 .setProtocol(HelloValidator.PROTOCOL)
                 .setRelease(BuildVersion.NUMBER)
                 .setMaxReplyBytes(context.maxReplyBytes())
-                .setFirstRequests(encode(firstRequests))
+                .setFirstRequests(encode(listener.takeFirstRequests()))
                 .build(),
             this);
     this.sendBuffer =
@@ -183,9 +178,6 @@ public final class GrpcClientConnection
       open = true;
       context.channels().markReachable(sharedChannel);
       releaseHandshakeSlot();
-      if (!hello.getReadFirstRequests() && !firstRequests.isEmpty()) {
-        enqueue(firstRequests);
-      }
       listener.opened();
     }
     if (!received.replies().isEmpty()) {
@@ -226,8 +218,8 @@ public final class GrpcClientConnection
     if (!open) {
       return false;
     }
-    for (ClientRequest request : batch) {
-      if (ClientRequestCodec.byteLength(request) > maxRequestBytes) {
+    for (int i = 0; i < batch.size(); i++) {
+      if (ClientRequestCodec.byteLength(batch.get(i)) > maxRequestBytes) {
         return sendExceptOversized(batch);
       }
     }
@@ -245,8 +237,8 @@ public final class GrpcClientConnection
   }
 
   private static boolean hasOnlyCommands(List<ClientRequest> batch) {
-    for (ClientRequest request : batch) {
-      if (!(request instanceof ClientRequest.Command)) {
+    for (int i = 0; i < batch.size(); i++) {
+      if (!(batch.get(i) instanceof ClientRequest.Command)) {
         return false;
       }
     }

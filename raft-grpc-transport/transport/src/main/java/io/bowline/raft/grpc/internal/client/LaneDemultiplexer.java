@@ -24,6 +24,7 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// Serves the lanes of a shared client stream. Each lane is admitted like a stream and has its own
 /// [ClientService]. The batches of a paused lane wait here, within its [LaneWindow], unless the
@@ -31,7 +32,7 @@ import java.util.function.Consumer;
 ///
 /// Confined to the connection's event loop, except that lanes send and close from any thread.
 /// Replies that are queued before the event loop gets to them leave as one message.
-final class LaneDemultiplexer {
+final class LaneDemultiplexer implements LaneCodec.Receiver {
   /// With more unsent control frames, the client is not reading, so reading from it pauses too.
   private static final int MAX_UNSENT_CONTROLS = 16;
 
@@ -49,6 +50,12 @@ final class LaneDemultiplexer {
   private final LaneWriter writer;
   private final Map<Long, Lane> lanes = new HashMap<>();
   private final AtomicBoolean drainScheduled = new AtomicBoolean();
+  private final Runnable drain = this::drain;
+
+  /// The lane that opened the stream, until it is released. Most streams have no other, and a
+  /// lookup would cost cache misses.
+  private @Nullable Lane first;
+
   private int unsentControls;
   private boolean paused;
   private boolean stopped;
@@ -71,6 +78,7 @@ final class LaneDemultiplexer {
   void start(ClientHello hello) throws IOException {
     Lane lane = new Lane(0, stream.openFirstLane(), hello);
     lanes.put(0L, lane);
+    first = lane;
     lane.deliverFirstRequests(hello);
     stream.setSlowMessageHandler(this::reportProgress);
     readNext();
@@ -84,21 +92,35 @@ final class LaneDemultiplexer {
   }
 
   void onMessage(byte[] bytes) throws IOException {
-    for (LaneCodec.Received frame : LaneCodec.decode(bytes)) {
-      if (stopped || stream.connection.isClosed()) {
-        return;
-      }
-      Lane lane = lanes.get(frame.lane());
-      EncodedBatch batch = frame.batch();
-      if (frame.control().hasOpen()) {
-        open(frame.lane(), frame.control());
-      } else if (lane != null && batch != null) {
-        lane.onBatch(batch);
-      } else if (lane != null && frame.control().hasClose()) {
-        lane.end();
-      }
+    LaneCodec.decode(bytes, this);
+    if (isReading()) {
+      readNext();
     }
-    readNext();
+  }
+
+  private boolean isReading() {
+    return !stopped && !stream.connection.isClosed();
+  }
+
+  @Override
+  public void onBatch(long id, EncodedBatch batch) throws IOException {
+    Lane lane = id == 0 && first != null ? first : lanes.get(id);
+    if (lane != null && isReading()) {
+      lane.onBatch(batch);
+    }
+  }
+
+  @Override
+  public void onControl(long id, LaneControl control) throws IOException {
+    if (!isReading()) {
+      return;
+    }
+    Lane lane = lanes.get(id);
+    if (control.hasOpen()) {
+      open(id, control);
+    } else if (lane != null && control.hasClose()) {
+      lane.end();
+    }
   }
 
   private void readNext() {
@@ -140,11 +162,13 @@ final class LaneDemultiplexer {
   private void send(LaneCodec.Outgoing frame) {
     writer.enqueue(frame);
     if (drainScheduled.compareAndSet(false, true)) {
-      stream.connection.socket.execute(() -> {
-        drainScheduled.set(false);
-        writer.drain();
-      });
+      stream.connection.socket.execute(drain);
     }
+  }
+
+  private void drain() {
+    drainScheduled.set(false);
+    writer.drain();
   }
 
   void onReady() {
@@ -173,6 +197,7 @@ final class LaneDemultiplexer {
     private final LaneWindow window = new LaneWindow();
     private final LaneCredit credits = new LaneCredit(context.nanoTime());
     private final Queue<EncodedBatch> waiting = new ArrayDeque<>(1);
+    private final Runnable onFlushed = this::onFlushed;
 
     /// The cost of the batches that were delivered since the last credit.
     private int deliveredBytes;
@@ -258,7 +283,7 @@ final class LaneDemultiplexer {
     public synchronized void sendMessage(OutgoingMessage batch) {
       if (!ended) {
         sending = true;
-        send(LaneCodec.batch(id, batch, this::onFlushed));
+        send(LaneCodec.batch(id, batch, onFlushed));
       }
     }
 
@@ -295,6 +320,9 @@ final class LaneDemultiplexer {
 
     void release() {
       if (lanes.remove(id, this)) {
+        if (id == 0) {
+          first = null;
+        }
         inbound.closeLane();
         service.onClosed();
       }

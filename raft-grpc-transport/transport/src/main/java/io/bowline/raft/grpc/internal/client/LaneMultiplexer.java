@@ -29,8 +29,9 @@ import org.jspecify.annotations.Nullable;
 
 /// Carries all clients of one channel on one gRPC stream, each in its own lane.
 ///
-/// The first lane opens the stream and asks to share it. Other lanes wait for the answer. A stream
-/// ends with its last lane.
+/// The first lane opens the stream with its hello and its token. Other lanes join after the node
+/// has answered, because a refusal of that token ends the whole stream. A stream ends with its last
+/// lane.
 ///
 /// Thread-safe. This object's lock guards the assignment of lanes to streams. It is never held
 /// during a call to gRPC or to a listener.
@@ -72,6 +73,7 @@ final class LaneMultiplexer {
     return new Lane(hello, listener);
   }
 
+  /// Adds the lane to the current stream or, unless `share` is set, to a stream of its own.
   private void assign(Lane lane, boolean share) {
     Runnable next;
     synchronized (this) {
@@ -81,9 +83,10 @@ final class LaneMultiplexer {
       } else if (!share || stream == null) {
         OutboundStream created = new OutboundStream();
         created.add(lane);
+        created.first = lane;
         current = share ? created : stream;
-        next = () -> created.start(lane, share);
-      } else if (stream.shared) {
+        next = () -> created.start(lane);
+      } else if (stream.accepted) {
         stream.add(lane);
         stream.enqueue(
             lane,
@@ -110,6 +113,7 @@ final class LaneMultiplexer {
     /// Whether a batch is waiting for credit or has yet to be flushed.
     private volatile boolean sending;
 
+    private final Runnable onFlushed = this::onFlushed;
     private final LaneWindow window = new LaneWindow();
 
     // The remaining fields and the window are guarded by this lane's lock.
@@ -134,37 +138,33 @@ final class LaneMultiplexer {
     }
 
     boolean isReady() {
-      OutboundStream own = stream;
-      return own != null && !closed && (own.shared ? !sending : own.call.isReady());
+      return !closed && !sending;
     }
 
     /// Sends a batch. Call it only after the node's hello, and only if the lane is ready.
     void sendMessage(OutgoingMessage batch) {
-      OutboundStream own = Objects.requireNonNull(stream);
-      if (own.shared) {
-        sending = true;
-        synchronized (this) {
-          pending = batch;
-        }
-        sendPending(own.writer, 0);
-      } else {
-        own.call.sendMessage(batch);
-      }
-    }
-
-    private void sendPending(LaneWriter writer, int credit) {
+      LaneWriter writer = Objects.requireNonNull(stream).writer;
       synchronized (this) {
-        window.release(credit);
-        if (pending == null || !window.tryAcquire(pending.available())) {
-          return;
-        }
-        writer.enqueue(LaneCodec.batch(id, pending, this::onReady));
-        pending = null;
+        sending = true;
+        pending = batch;
+        enqueuePending(writer);
       }
       writer.drain();
     }
 
-    private void onReady() {
+    private synchronized void onCredit(LaneWriter writer, int credit) {
+      window.release(credit);
+      enqueuePending(writer);
+    }
+
+    private void enqueuePending(LaneWriter writer) {
+      if (pending != null && window.tryAcquire(pending.available())) {
+        writer.enqueue(LaneCodec.batch(id, pending, onFlushed));
+        pending = null;
+      }
+    }
+
+    private void onFlushed() {
       sending = false;
       listener.onReady();
     }
@@ -217,7 +217,8 @@ final class LaneMultiplexer {
     }
   }
 
-  private final class OutboundStream extends ClientCall.Listener<byte[]> {
+  private final class OutboundStream extends ClientCall.Listener<byte[]>
+      implements LaneCodec.Receiver {
     private final ClientCall<OutgoingMessage, byte[]> call =
         GrpcChannels.newStream(
             channel,
@@ -235,12 +236,17 @@ final class LaneMultiplexer {
             why -> call.cancel("requests could not be sent", why));
     private final Map<Long, Lane> lanes = new ConcurrentHashMap<>();
 
-    /// Lanes that wait for the node's hello to learn whether they can join this stream.
+    /// Lanes that wait for the node's hello before they join this stream.
     private final List<Lane> waiting = new ArrayList<>();
+
+    /// Lane 0 while it is open. Most streams have no other, and a lookup would cost cache misses.
+    private volatile @Nullable Lane first;
 
     private long nextId;
     private volatile boolean started;
-    private volatile boolean shared;
+
+    /// Whether the node's hello has arrived. All later messages consist of frames.
+    private volatile boolean accepted;
 
     void add(Lane lane) {
       lane.id = nextId++;
@@ -251,6 +257,9 @@ final class LaneMultiplexer {
     /// Removes a lane. Returns the action that tells the node, to be run without the lock.
     Runnable remove(Lane lane) {
       lanes.remove(lane.id);
+      if (lane.id == 0) {
+        first = null;
+      }
       if (lanes.isEmpty()) {
         retire();
         return this::cancelIfUnused;
@@ -269,16 +278,16 @@ final class LaneMultiplexer {
       }
     }
 
-    void start(Lane first, boolean share) {
+    void start(Lane lane) {
       Metadata headers = new Metadata();
-      if (!first.authorization.isEmpty()) {
-        headers.put(AccessControl.AUTHORIZATION, first.authorization);
+      if (!lane.authorization.isEmpty()) {
+        headers.put(AccessControl.AUTHORIZATION, lane.authorization);
       }
       call.start(this, headers);
       call.request(1);
       call.sendMessage(
           new OutgoingProtobuf(
-              ClientBatch.newBuilder().setHello(first.hello.toBuilder().setShared(share)).build()));
+              ClientBatch.newBuilder().setHello(lane.hello.toBuilder().setShared(true)).build()));
       started = true;
       cancelIfUnused();
     }
@@ -295,36 +304,34 @@ final class LaneMultiplexer {
       // Reading never pauses, because the node only replies to these clients' requests.
       call.request(1);
       countBytes(bytes.length);
-      writer.batch(() -> receive(bytes));
-    }
-
-    private void receive(byte[] bytes) {
+      // The lanes may answer with new requests, which then leave as one message.
+      writer.hold();
       try {
-        if (shared) {
-          for (LaneCodec.Received frame : LaneCodec.decode(bytes)) {
-            onFrame(frame);
-          }
-          return;
-        }
-        ClientReplyCodec.Received batch = ClientReplyCodec.decode(bytes);
-        ServerHello hello = batch.hello();
-        if (hello != null) {
-          onHello(hello);
-        }
-        Lane first = lanes.get(0L);
-        if (first != null) {
-          first.onBatch(batch);
+        if (accepted) {
+          LaneCodec.decode(bytes, this);
+        } else {
+          onHello(ClientReplyCodec.decode(bytes));
         }
       } catch (IOException e) {
         call.cancel("invalid reply from the node: " + e.getMessage(), e);
+      } finally {
+        writer.release();
       }
     }
 
-    private void onHello(ServerHello hello) {
+    private void onHello(ClientReplyCodec.Received batch) throws IOException {
+      ServerHello hello = batch.hello();
+      if (hello == null || !hello.getShared() || !hello.getReadFirstRequests()) {
+        throw new IOException("it does not support shared streams: upgrade the node");
+      }
       synchronized (LaneMultiplexer.this) {
-        shared = hello.getShared();
+        accepted = true;
       }
       takeWaiting().forEach(lane -> assign(lane, true));
+      Lane lane = first;
+      if (lane != null) {
+        lane.onBatch(batch);
+      }
     }
 
     private List<Lane> takeWaiting() {
@@ -339,32 +346,29 @@ final class LaneMultiplexer {
       lanes.values().forEach(lane -> lane.listener.onProgress());
     }
 
-    private void onFrame(LaneCodec.Received frame) throws IOException {
-      LaneControl control = frame.control();
+    @Override
+    public void onBatch(long id, EncodedBatch batch) throws IOException {
+      Lane lane = id == 0 ? first : lanes.get(id);
+      if (lane != null) {
+        lane.onBatch(ClientReplyCodec.decode(batch));
+      }
+    }
+
+    @Override
+    public void onControl(long id, LaneControl control) throws IOException {
+      Lane lane = lanes.get(id);
       if (control.hasCredit() && control.getCredit() == 0) {
         onProgress();
-      }
-      Lane lane = lanes.get(frame.lane());
-      if (lane == null) {
-        return;
-      }
-      EncodedBatch batch = frame.batch();
-      if (batch != null) {
-        lane.onBatch(ClientReplyCodec.decode(batch));
-      } else if (control.hasCredit()) {
-        lane.sendPending(writer, NetworkInputChecks.nonNegativeInt("credit", control.getCredit()));
-      } else if (control.hasClose()) {
+      } else if (lane != null && control.hasCredit()) {
+        lane.onCredit(writer, NetworkInputChecks.nonNegativeInt("credit", control.getCredit()));
+      } else if (lane != null && control.hasClose()) {
         lane.close(Status.fromCodeValue(control.getClose()).withDescription(control.getReason()));
       }
     }
 
     @Override
     public void onReady() {
-      if (shared) {
-        writer.onReady();
-      } else {
-        lanes.values().forEach(Lane::onReady);
-      }
+      writer.onReady();
     }
 
     @Override

@@ -3,11 +3,12 @@ package io.bowline.raft.grpc.internal.client;
 import io.bowline.raft.grpc.internal.net.StreamSendBuffer;
 import io.bowline.raft.grpc.internal.wire.LaneCodec;
 import io.bowline.raft.grpc.internal.wire.OutgoingMessage;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /// Joins the frames of all lanes of a shared stream into gRPC messages.
 ///
@@ -18,7 +19,9 @@ final class LaneWriter implements StreamSendBuffer.Sink<LaneCodec.Outgoing> {
   private final Consumer<OutgoingMessage> send;
   private final Consumer<Throwable> fail;
   private final StreamSendBuffer<LaneCodec.Outgoing> buffer;
-  private final Queue<List<LaneCodec.Outgoing>> unflushed = new ConcurrentLinkedQueue<>();
+
+  /// The messages that gRPC has not reported as flushed. Guarded by this.
+  private final Queue<List<LaneCodec.Outgoing>> unflushed = new ArrayDeque<>(2);
 
   LaneWriter(BooleanSupplier ready, Consumer<OutgoingMessage> send, Consumer<Throwable> fail) {
     this.ready = ready;
@@ -34,35 +37,45 @@ final class LaneWriter implements StreamSendBuffer.Sink<LaneCodec.Outgoing> {
 
   /// Queues a frame for the next [#drain].
   void enqueue(LaneCodec.Outgoing frame) {
-    buffer.enqueue(List.of(frame));
+    buffer.enqueue(frame);
   }
 
   void drain() {
     buffer.drain();
   }
 
-  /// Runs the work and then sends its frames together. Only for the stream's gRPC callbacks.
-  void batch(Runnable work) {
+  /// Keeps frames queued until [#release]. Only for the stream's gRPC callbacks.
+  void hold() {
     buffer.hold();
-    try {
-      work.run();
-    } finally {
-      buffer.release();
-    }
+  }
+
+  void release() {
+    buffer.release();
   }
 
   /// Notifies the lanes whose frames gRPC has flushed, and sends the next message.
   void onReady() {
-    batch(() -> {
-      for (var frames = unflushed.poll(); frames != null; frames = unflushed.poll()) {
-        frames.forEach(frame -> frame.onFlushed().run());
+    hold();
+    try {
+      for (var frames = nextFlushed(); frames != null; frames = nextFlushed()) {
+        for (int i = 0; i < frames.size(); i++) {
+          frames.get(i).onFlushed().run();
+        }
       }
-    });
+    } finally {
+      release();
+    }
+  }
+
+  private synchronized @Nullable List<LaneCodec.Outgoing> nextFlushed() {
+    return unflushed.poll();
   }
 
   void close() {
     buffer.close();
-    unflushed.clear();
+    synchronized (this) {
+      unflushed.clear();
+    }
   }
 
   @Override
@@ -72,7 +85,9 @@ final class LaneWriter implements StreamSendBuffer.Sink<LaneCodec.Outgoing> {
 
   @Override
   public void transmit(List<LaneCodec.Outgoing> frames) {
-    unflushed.add(frames);
+    synchronized (this) {
+      unflushed.add(frames);
+    }
     send.accept(LaneCodec.encode(frames));
   }
 

@@ -5,7 +5,9 @@ import io.bowline.raft.threads.ThreadDeaths;
 import io.grpc.ChannelCredentials;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
+import io.grpc.netty.shaded.io.netty.channel.DefaultSelectStrategyFactory;
 import io.grpc.netty.shaded.io.netty.channel.EventLoopGroup;
+import io.grpc.netty.shaded.io.netty.channel.SelectStrategyFactory;
 import io.grpc.netty.shaded.io.netty.channel.ServerChannel;
 import io.grpc.netty.shaded.io.netty.channel.epoll.Epoll;
 import io.grpc.netty.shaded.io.netty.channel.epoll.EpollEventLoopGroup;
@@ -15,7 +17,9 @@ import io.grpc.netty.shaded.io.netty.channel.nio.NioEventLoopGroup;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.grpc.netty.shaded.io.netty.channel.socket.nio.NioSocketChannel;
 import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
+import java.nio.channels.spi.SelectorProvider;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
@@ -34,10 +38,13 @@ public final class NettyEventLoops {
   private volatile boolean closed;
 
   public NettyEventLoops(ThrottledWarnings warnings) {
-    this.acceptor = group(1, threads("bowline-grpc-acceptor", warnings));
-    this.workers =
-        group(Runtime.getRuntime().availableProcessors(), threads("bowline-grpc", warnings));
+    this.acceptor = group(1, watched(threads("bowline-grpc-acceptor", warnings)));
+    this.workers = newWorkers(watched(threads("bowline-grpc", warnings)));
     this.handshakes = new TlsHandshakeThread(threads("bowline-grpc-handshakes", warnings));
+  }
+
+  private ThreadFactory watched(ThreadFactory threads) {
+    return loop -> threads.newThread(() -> runLoop(loop));
   }
 
   /// Netty logs the error that ends an event loop, and never restarts the loop.
@@ -51,27 +58,36 @@ public final class NettyEventLoops {
     }
   }
 
-  private EventLoopGroup group(int size, ThreadFactory factory) {
-    ThreadFactory threads = loop -> factory.newThread(() -> runLoop(loop));
+  static EventLoopGroup newWorkers(ThreadFactory threads) {
+    return group(Runtime.getRuntime().availableProcessors(), threads);
+  }
+
+  private static EventLoopGroup group(int size, ThreadFactory factory) {
+    Executor threads = loop -> factory.newThread(loop).start();
+    SelectStrategyFactory select = DefaultSelectStrategyFactory.INSTANCE;
     // A conditional expression would link to their common superclass, which Netty 4.1 lacks.
     if (EPOLL) {
-      return new EpollEventLoopGroup(size, threads);
+      return new EpollEventLoopGroup(size, threads, NettyLoopChooser::new, select);
     }
-    return new NioEventLoopGroup(size, threads);
+    return new NioEventLoopGroup(
+        size, threads, NettyLoopChooser::new, SelectorProvider.provider(), select);
   }
 
   private static ThreadFactory threads(String name, ThrottledWarnings warnings) {
+    ThreadFactory threads = threads(name);
+    return task -> threads.newThread(() -> GrpcLogBridge.runRedirected(warnings, task));
+  }
+
+  static ThreadFactory threads(String name) {
     ThreadFactory daemons = new DefaultThreadFactory(name, true);
     DaemonThreadFactory context = new DaemonThreadFactory(name);
-    return task -> {
-      Runnable body = () -> GrpcLogBridge.runRedirected(warnings, task);
-      // Netty's threads always inherit the thread-local values of the thread that creates them, so
-      // a thread without any creates them.
-      return CompletableFuture.supplyAsync(
-              () -> daemons.newThread(body), create -> context.newThread(create).start())
-          .thenApply(context::configure)
-          .join();
-    };
+    // Netty's threads always inherit the thread-local values of the thread that creates them, so a
+    // thread without any creates them.
+    return task ->
+        CompletableFuture.supplyAsync(
+                () -> daemons.newThread(task), create -> context.newThread(create).start())
+            .thenApply(context::configure)
+            .join();
   }
 
   public ServerChannel newServerChannel() {
@@ -79,8 +95,14 @@ public final class NettyEventLoops {
   }
 
   public ManagedChannelBuilder<?> newChannelBuilder(String target, ChannelCredentials credentials) {
+    return newChannelBuilder(workers, target, credentials);
+  }
+
+  static ManagedChannelBuilder<?> newChannelBuilder(
+      EventLoopGroup loops, String target, ChannelCredentials credentials) {
+    // A channel gets one loop, or each of its timers would take a turn of the chooser too.
     return NettyChannelBuilder.forTarget(target, credentials)
-        .eventLoopGroup(workers)
+        .eventLoopGroup(loops.next())
         .channelType(EPOLL ? EpollSocketChannel.class : NioSocketChannel.class);
   }
 
@@ -90,13 +112,17 @@ public final class NettyEventLoops {
     return NettyChannelBuilder.forTarget(target, credentials).flowControlWindow(windowBytes);
   }
 
-  /// Starts shutdown without waiting. The workers get a quiet period so that closing channels can
-  /// finish.
+  /// Starts shutdown without waiting.
   @SuppressWarnings("FutureReturnValueIgnored")
   public void close() {
     closed = true;
     acceptor.shutdownGracefully(0, 5, TimeUnit.SECONDS);
-    workers.shutdownGracefully(1, 5, TimeUnit.SECONDS);
+    shutDownWorkers(workers);
     handshakes.close();
+  }
+
+  /// Gives the workers a quiet period, so that closing channels can finish.
+  static void shutDownWorkers(EventLoopGroup workers) {
+    var _ = workers.shutdownGracefully(1, 5, TimeUnit.SECONDS);
   }
 }

@@ -85,8 +85,7 @@ public final class StreamSendBuffer<T> {
         refused = true;
         return false;
       }
-      queue.addAll(items);
-      queuedBytes += bytes;
+      append(items, bytes);
       canDefer = queuedBytes < MAX_DEFERRED_BYTES;
     }
     if (!canDefer || !DeferredWakeups.tryDefer(drain)) {
@@ -97,25 +96,39 @@ public final class StreamSendBuffer<T> {
 
   /// Queues items regardless of the limit. The caller must bound them.
   public void add(List<? extends T> items) {
-    enqueue(items);
-    drain();
-  }
-
-  /// Like [#add], but leaves it to the caller to [#drain] the queue.
-  public void enqueue(List<? extends T> items) {
     long bytes = byteLength(items);
     synchronized (queue) {
       if (!closed && onFinished == null) {
-        queue.addAll(items);
+        append(items, bytes);
+      }
+    }
+    drain();
+  }
+
+  /// Like [#add] for one item, but leaves it to the caller to [#drain] the queue.
+  public void enqueue(T item) {
+    long bytes = byteLength.applyAsLong(item);
+    synchronized (queue) {
+      if (!closed && onFinished == null) {
+        queue.add(item);
         queuedBytes += bytes;
       }
     }
   }
 
+  // Loops over the items of a message use an index. Their lists are of several classes, so the JIT
+  // compiler could not remove an iterator.
+  private void append(List<? extends T> items, long bytes) {
+    for (int i = 0; i < items.size(); i++) {
+      queue.add(items.get(i));
+    }
+    queuedBytes += bytes;
+  }
+
   private long byteLength(List<? extends T> items) {
     long bytes = 0;
-    for (T item : items) {
-      bytes += byteLength.applyAsLong(item);
+    for (int i = 0; i < items.size(); i++) {
+      bytes += byteLength.applyAsLong(items.get(i));
     }
     return bytes;
   }
@@ -244,6 +257,10 @@ public final class StreamSendBuffer<T> {
   }
 
   private List<T> takeBatch() {
+    if (queue.size() == 1) {
+      queuedBytes = 0;
+      return List.of(queue.remove());
+    }
     List<T> batch = new ArrayList<>(queue.size());
     long bytes = 0;
     T next = queue.peek();

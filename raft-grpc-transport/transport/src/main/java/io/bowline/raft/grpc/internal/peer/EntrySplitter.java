@@ -114,7 +114,7 @@ final class EntrySplitter {
       if (rest == null) {
         waitingBytes -= PeerBatchCodec.byteLength(first);
       }
-      sendBuffer.enqueue(List.of(isLarge(first) ? nextPart(first) : first));
+      sendBuffer.enqueue(isLarge(first) ? nextPart(first) : first);
       if (rest == null) {
         waiting.remove();
         waitingPerGroup.computeIfPresent(

@@ -1,6 +1,7 @@
 package io.bowline.raft.grpc.internal.peer;
 
 import io.bowline.raft.grpc.internal.net.AddressResolverProvider;
+import io.bowline.raft.grpc.internal.net.NettyClientLoops;
 import io.bowline.raft.grpc.internal.net.NettyEventLoops;
 import io.bowline.raft.grpc.internal.net.NettySocketErrors;
 import io.bowline.raft.grpc.internal.net.NetworkInputChecks;
@@ -13,7 +14,6 @@ import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Context;
 import io.grpc.DecompressorRegistry;
-import io.grpc.Grpc;
 import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.Status;
@@ -41,11 +41,12 @@ public final class GrpcChannels {
 
   private GrpcChannels() {}
 
-  /// Opens a channel with its own connection. Callbacks run on that connection's event loop.
-  public static ManagedChannel open(
+  /// Opens a client's channel with its own connection. Callbacks run on that connection's event
+  /// loop. The caller must have retained [NettyClientLoops#SHARED].
+  public static ManagedChannel forClient(
       String address, int maxMessageBytes, AccessControl accessControl) {
     return open(
-        Grpc.newChannelBuilder(
+        NettyClientLoops.SHARED.newChannelBuilder(
             AddressResolverProvider.target(address), accessControl.channelCredentials()),
         maxMessageBytes);
   }

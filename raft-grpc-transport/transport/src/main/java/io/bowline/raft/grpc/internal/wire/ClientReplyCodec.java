@@ -69,16 +69,21 @@ public final class ClientReplyCodec {
 
   /// Wraps the replies in one message, which is encoded when gRPC writes it.
   public static OutgoingMessage encode(List<ClientReply> replies) {
-    int[] lengths = new int[replies.size()];
     long total = 0;
-    for (int i = 0; i < lengths.length; i++) {
-      lengths[i] = length(replies.get(i));
-      total +=
-          CodedOutputStream.computeUInt32SizeNoTag(REPLY_TAG)
-              + CodedOutputStream.computeUInt32SizeNoTag(lengths[i])
-              + lengths[i];
+    for (int i = 0; i < replies.size(); i++) {
+      total += PeerBatchCodec.fieldLength(length(replies.get(i)));
     }
-    return new Replies(Math.toIntExact(total), replies, lengths);
+    return new OutgoingMessage(Math.toIntExact(total)) {
+      @Override
+      void encode(CodedOutputStream out) throws IOException {
+        for (int i = 0; i < replies.size(); i++) {
+          ClientReply reply = replies.get(i);
+          out.writeUInt32NoTag(REPLY_TAG);
+          out.writeUInt32NoTag(length(reply));
+          write(out, reply);
+        }
+      }
+    };
   }
 
   private static int length(ClientReply reply) {
@@ -207,8 +212,8 @@ public final class ClientReplyCodec {
   public static Received decode(EncodedBatch batch) throws IOException {
     byte[] bytes = batch.array;
     ServerHello hello = null;
-    List<ClientReply> replies = new ArrayList<>();
-    CodedInputStream in = batch.reader();
+    List<ClientReply> replies = new ArrayList<>(1);
+    CodedInputStream in = batch.reader;
     try {
       for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
         if (tag == REPLY_TAG) {
@@ -312,25 +317,5 @@ public final class ClientReplyCodec {
             ? null
             : NodeId.of(NetworkInputChecks.name("leader", in.getLeader())),
         in.getLeaderAddress().isEmpty() ? null : in.getLeaderAddress());
-  }
-
-  private static final class Replies extends OutgoingMessage {
-    private final List<ClientReply> replies;
-    private final int[] lengths;
-
-    Replies(int byteLength, List<ClientReply> replies, int[] lengths) {
-      super(byteLength);
-      this.replies = replies;
-      this.lengths = lengths;
-    }
-
-    @Override
-    void encode(CodedOutputStream out) throws IOException {
-      for (int i = 0; i < lengths.length; i++) {
-        out.writeUInt32NoTag(REPLY_TAG);
-        out.writeUInt32NoTag(lengths[i]);
-        write(out, replies.get(i));
-      }
-    }
   }
 }

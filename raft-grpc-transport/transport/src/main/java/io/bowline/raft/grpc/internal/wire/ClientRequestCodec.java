@@ -72,25 +72,6 @@ public final class ClientRequestCodec {
   public record Received(
       @Nullable ClientHello hello, List<ClientRequest> requests, boolean opensSessions) {}
 
-  /// The values that a request inherits from earlier requests in its batch unless it overrides
-  /// them.
-  ///
-  /// @param group the previous request's group; null before the first request
-  /// @param key the most recent session key; null if there was none
-  private record Inherited(@Nullable GroupId group, @Nullable SessionKey key) {
-    static final Inherited NONE = new Inherited(null, null);
-
-    Inherited after(ClientRequest request) {
-      SessionKey requestKey = ClientRequestCodec.key(request);
-      boolean isSame = request.group().equals(group) && !isNewKey(requestKey);
-      return isSame ? this : new Inherited(request.group(), requestKey == null ? key : requestKey);
-    }
-
-    boolean isNewKey(@Nullable SessionKey requestKey) {
-      return requestKey != null && !requestKey.equals(key);
-    }
-  }
-
   private ClientRequestCodec() {}
 
   /// Returns an upper bound on the encoded size of a request.
@@ -123,26 +104,30 @@ public final class ClientRequestCodec {
 
   /// Wraps the requests in one message, which is encoded when gRPC writes it.
   public static OutgoingMessage encode(List<ClientRequest> requests) {
-    int[] lengths = new int[requests.size()];
     long total = 0;
-    Inherited inherited = Inherited.NONE;
-    for (int i = 0; i < lengths.length; i++) {
+    GroupId group = null;
+    SessionKey key = null;
+    for (int i = 0; i < requests.size(); i++) {
       ClientRequest request = requests.get(i);
-      lengths[i] = length(request, inherited);
-      inherited = inherited.after(request);
-      total +=
-          CodedOutputStream.computeUInt32SizeNoTag(REQUEST_TAG)
-              + CodedOutputStream.computeUInt32SizeNoTag(lengths[i])
-              + lengths[i];
+      total += PeerBatchCodec.fieldLength(length(request, group, key));
+      group = request.group();
+      key = keyAfter(request, key);
     }
-    return new Requests(Math.toIntExact(total), requests, lengths);
+    return new Requests(Math.toIntExact(total), requests);
   }
 
-  private static int length(ClientRequest request, Inherited inherited) {
+  /// Returns the session key that the next request inherits.
+  private static @Nullable SessionKey keyAfter(ClientRequest request, @Nullable SessionKey last) {
+    SessionKey key = key(request);
+    return key == null ? last : key;
+  }
+
+  private static int length(
+      ClientRequest request, @Nullable GroupId lastGroup, @Nullable SessionKey lastKey) {
     int length =
         CodedOutputStream.computeUInt64Size(ID, request.id())
             + CodedOutputStream.computeUInt64Size(TIMEOUT, timeoutNanos(request));
-    if (!request.group().equals(inherited.group())) {
+    if (!request.group().equals(lastGroup)) {
       length += CodedOutputStream.computeStringSize(GROUP, request.group().value());
     }
     SessionHeader session = session(request);
@@ -152,7 +137,8 @@ public final class ClientRequestCodec {
               + CodedOutputStream.computeUInt64Size(SEQUENCE, session.sequence())
               + CodedOutputStream.computeUInt64Size(LOWEST, session.lowestWanted());
     }
-    if (inherited.isNewKey(key(request))) {
+    SessionKey key = key(request);
+    if (key != null && !key.equals(lastKey)) {
       length +=
           CodedOutputStream.computeFixed64Size(KEY_HIGH, 0)
               + CodedOutputStream.computeFixed64Size(KEY_LOW, 0);
@@ -173,10 +159,14 @@ public final class ClientRequestCodec {
     };
   }
 
-  private static void write(CodedOutputStream out, ClientRequest request, Inherited inherited)
+  private static void write(
+      CodedOutputStream out,
+      ClientRequest request,
+      @Nullable GroupId lastGroup,
+      @Nullable SessionKey lastKey)
       throws IOException {
     out.writeUInt64(ID, request.id());
-    if (!request.group().equals(inherited.group())) {
+    if (!request.group().equals(lastGroup)) {
       out.writeString(GROUP, request.group().value());
     }
     out.writeUInt64(TIMEOUT, timeoutNanos(request));
@@ -187,7 +177,7 @@ public final class ClientRequestCodec {
       out.writeUInt64(LOWEST, session.lowestWanted());
     }
     SessionKey key = key(request);
-    if (key != null && inherited.isNewKey(key)) {
+    if (key != null && !key.equals(lastKey)) {
       out.writeFixed64(KEY_HIGH, key.high());
       out.writeFixed64(KEY_LOW, key.low());
     }
@@ -243,17 +233,19 @@ public final class ClientRequestCodec {
     byte[] bytes = batch.array;
     ClientHello hello = null;
     boolean opensSessions = false;
-    List<ClientRequest> requests = new ArrayList<>();
-    CodedInputStream in = batch.reader();
+    List<ClientRequest> requests = new ArrayList<>(1);
+    CodedInputStream in = batch.reader;
     try {
-      Inherited inherited = Inherited.NONE;
+      GroupId group = null;
+      SessionKey key = null;
       int count = 0;
       for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
         if (tag == REQUEST_TAG) {
           NetworkInputChecks.atMost("requests per message", ++count, NetworkInputChecks.MAX_ITEMS);
-          ClientRequest request = request(in, bytes, inherited);
+          ClientRequest request = request(in, bytes, group, key);
           if (request != null) {
-            inherited = inherited.after(request);
+            group = request.group();
+            key = keyAfter(request, key);
             requests.add(request);
             opensSessions |= request instanceof ClientRequest.OpenSession;
           }
@@ -270,10 +262,11 @@ public final class ClientRequestCodec {
   }
 
   private static @Nullable ClientRequest request(
-      CodedInputStream in, byte[] bytes, Inherited inherited) throws IOException {
+      CodedInputStream in, byte[] bytes, @Nullable GroupId lastGroup, @Nullable SessionKey lastKey)
+      throws IOException {
     int limit = in.pushLimit(in.readRawVarint32());
     long id = 0;
-    GroupId group = inherited.group();
+    GroupId group = lastGroup;
     long timeoutNanos = 0;
     long session = 0;
     long sequence = 0;
@@ -338,8 +331,7 @@ public final class ClientRequestCodec {
       return new ClientRequest.Query(
           id, group, timeoutNanos, payload, toReadMode(mode, modeValue, foundingHigh, foundingLow));
     }
-    SessionKey known = inherited.key();
-    SessionKey key = hasKey || known == null ? new SessionKey(keyHigh, keyLow) : known;
+    SessionKey key = hasKey || lastKey == null ? new SessionKey(keyHigh, keyLow) : lastKey;
     SessionHeader header = new SessionHeader(session, key, sequence, lowestWanted);
     return switch (kind) {
       case COMMAND -> new ClientRequest.Command(id, group, timeoutNanos, header, payload, trace);
@@ -352,23 +344,23 @@ public final class ClientRequestCodec {
 
   private static final class Requests extends OutgoingMessage {
     private final List<ClientRequest> requests;
-    private final int[] lengths;
 
-    Requests(int byteLength, List<ClientRequest> requests, int[] lengths) {
+    Requests(int byteLength, List<ClientRequest> requests) {
       super(byteLength);
       this.requests = requests;
-      this.lengths = lengths;
     }
 
     @Override
     void encode(CodedOutputStream out) throws IOException {
-      Inherited inherited = Inherited.NONE;
-      for (int i = 0; i < lengths.length; i++) {
+      GroupId group = null;
+      SessionKey key = null;
+      for (int i = 0; i < requests.size(); i++) {
         ClientRequest request = requests.get(i);
         out.writeUInt32NoTag(REQUEST_TAG);
-        out.writeUInt32NoTag(lengths[i]);
-        write(out, request, inherited);
-        inherited = inherited.after(request);
+        out.writeUInt32NoTag(length(request, group, key));
+        write(out, request, group, key);
+        group = request.group();
+        key = keyAfter(request, key);
       }
     }
   }

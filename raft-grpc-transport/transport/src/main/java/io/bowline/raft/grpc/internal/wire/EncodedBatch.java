@@ -1,32 +1,28 @@
 package io.bowline.raft.grpc.internal.wire;
 
 import com.google.protobuf.CodedInputStream;
-import java.io.IOException;
 
-/// The bytes of one received request or reply batch, as a range of an array.
+/// The bytes of one received request or reply batch, which are the end of an array. It can be
+/// decoded once.
 public final class EncodedBatch {
   final byte[] array;
-  private final int offset;
+
+  /// Starts at the batch. Its count of bytes read is an offset into the array.
+  final CodedInputStream reader;
+
   private final int length;
 
-  EncodedBatch(byte[] array, int offset, int length) {
+  EncodedBatch(byte[] array, CodedInputStream reader) {
     this.array = array;
-    this.offset = offset;
-    this.length = length;
+    this.reader = reader;
+    this.length = array.length - reader.getTotalBytesRead();
   }
 
   public static EncodedBatch of(byte[] array) {
-    return new EncodedBatch(array, 0, array.length);
+    return new EncodedBatch(array, CodedInputStream.newInstance(array));
   }
 
   public int length() {
     return length;
-  }
-
-  /// Returns a reader whose count of bytes read is an offset into the array.
-  CodedInputStream reader() throws IOException {
-    CodedInputStream in = CodedInputStream.newInstance(array, 0, offset + length);
-    in.skipRawBytes(offset);
-    return in;
   }
 }

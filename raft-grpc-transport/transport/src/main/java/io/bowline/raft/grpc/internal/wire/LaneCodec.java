@@ -1,5 +1,7 @@
 package io.bowline.raft.grpc.internal.wire;
 
+import static io.bowline.raft.grpc.internal.wire.PeerBatchCodec.fieldLength;
+
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.WireFormat;
@@ -8,10 +10,7 @@ import io.bowline.raft.grpc.proto.ClientBatch;
 import io.bowline.raft.grpc.proto.LaneControl;
 import io.bowline.raft.grpc.proto.LaneFrame;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /// Encodes and decodes the messages of a shared client stream, which consist of `LaneFrame`s.
 public final class LaneCodec {
@@ -35,17 +34,17 @@ public final class LaneCodec {
     }
   }
 
-  /// A received frame. It is a control frame if `batch` is null.
-  public record Received(long lane, @Nullable EncodedBatch batch, LaneControl control) {}
+  /// Receives the frames of a message, in order.
+  public interface Receiver {
+    void onBatch(long lane, EncodedBatch batch) throws IOException;
+
+    void onControl(long lane, LaneControl control) throws IOException;
+  }
 
   private LaneCodec() {}
 
   private static int bytesTag(int field) {
     return PeerBatchCodec.tag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
-  }
-
-  private static int fieldLength(int bodyBytes) {
-    return 1 + CodedOutputStream.computeUInt32SizeNoTag(bodyBytes) + bodyBytes;
   }
 
   public static Outgoing batch(long lane, OutgoingMessage batch, Runnable onFlushed) {
@@ -59,13 +58,14 @@ public final class LaneCodec {
   /// Wraps the frames in one message, which is encoded when gRPC writes it.
   public static OutgoingMessage encode(List<Outgoing> frames) {
     int total = 0;
-    for (Outgoing frame : frames) {
-      total += fieldLength(frame.length());
+    for (int i = 0; i < frames.size(); i++) {
+      total += fieldLength(frames.get(i).length());
     }
     return new OutgoingMessage(total) {
       @Override
       void encode(CodedOutputStream out) throws IOException {
-        for (Outgoing frame : frames) {
+        for (int i = 0; i < frames.size(); i++) {
+          Outgoing frame = frames.get(i);
           out.writeUInt32NoTag(FRAME_TAG);
           out.writeUInt32NoTag(frame.length());
           out.writeUInt64(LaneFrame.LANE_FIELD_NUMBER, frame.lane());
@@ -77,23 +77,26 @@ public final class LaneCodec {
     };
   }
 
-  /// Decodes a message, but not the batches in it. Throws IOException if it is malformed.
-  public static List<Received> decode(byte[] bytes) throws IOException {
+  /// Decodes a message, but not the batches in it. Throws IOException at the first malformed frame.
+  public static void decode(byte[] bytes, Receiver receiver) throws IOException {
     int maxFrames = bytes.length > MAX_JOINED_BYTES ? 1 : MAX_JOINED_BYTES / HEADER_BYTES;
-    List<Received> frames = new ArrayList<>();
+    int frames = 0;
     CodedInputStream in = CodedInputStream.newInstance(bytes);
     for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
       if (tag == FRAME_TAG) {
-        NetworkInputChecks.atMost("frames per message", frames.size() + 1L, maxFrames);
-        frames.add(frame(in, bytes));
+        NetworkInputChecks.atMost("frames per message", ++frames, maxFrames);
+        if (!decodeFrame(in, bytes, receiver)) {
+          return;
+        }
       } else {
         in.skipField(tag);
       }
     }
-    return frames;
   }
 
-  private static Received frame(CodedInputStream in, byte[] bytes) throws IOException {
+  /// Returns false if the frame's batch was the rest of the message, and has taken over the reader.
+  private static boolean decodeFrame(CodedInputStream in, byte[] bytes, Receiver receiver)
+      throws IOException {
     int limit = in.pushLimit(in.readRawVarint32());
     long lane = 0;
     EncodedBatch batch = null;
@@ -104,12 +107,14 @@ public final class LaneCodec {
       } else if (tag == BATCH_TAG) {
         int length = in.readRawVarint32();
         int start = in.getTotalBytesRead();
-        in.skipRawBytes(length);
+        if (start <= HEADER_BYTES
+            && length == bytes.length - start
+            && length == in.getBytesUntilLimit()) {
+          receiver.onBatch(lane, new EncodedBatch(bytes, in));
+          return false;
+        }
         // Copy a batch that shares its message, so that a stalled lane retains only its own bytes.
-        batch =
-            bytes.length - length <= HEADER_BYTES
-                ? new EncodedBatch(bytes, start, length)
-                : EncodedBatch.of(Arrays.copyOfRange(bytes, start, start + length));
+        batch = EncodedBatch.of(in.readRawBytes(length));
       } else if (tag == CONTROL_TAG) {
         int length = in.readRawVarint32();
         NetworkInputChecks.atMost("lane control bytes", length, MAX_CONTROL_BYTES);
@@ -119,6 +124,11 @@ public final class LaneCodec {
       }
     }
     in.popLimit(limit);
-    return new Received(lane, batch, control);
+    if (batch == null) {
+      receiver.onControl(lane, control);
+    } else {
+      receiver.onBatch(lane, batch);
+    }
+    return true;
   }
 }

@@ -36,6 +36,11 @@ public final class PeerBatchCodec {
     return (field << 3) | wireType;
   }
 
+  /// Returns the encoded size of a length-delimited field whose number is below 16.
+  static int fieldLength(int bodyBytes) {
+    return 1 + CodedOutputStream.computeUInt32SizeNoTag(bodyBytes) + bodyBytes;
+  }
+
   /// Estimates the size of a packet for queue accounting. The result is at least the encoded size.
   public static long byteLength(Packet packet) {
     if (packet instanceof Packet.Raft raft) {
