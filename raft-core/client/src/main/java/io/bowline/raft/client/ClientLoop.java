@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -50,6 +51,10 @@ final class ClientLoop {
 
   private final CapacityWaitQueue waiting;
 
+  /// A field, so that an iteration does not allocate it.
+  private final Consumer<List<PendingCall>> onCompleted = this::onCompleted;
+
+  private long completedAtNanos;
   private boolean terminated;
 
   /// The error that closed the client, or null.
@@ -225,15 +230,18 @@ final class ClientLoop {
   }
 
   private void deliverCompleted(long now) {
+    completedAtNanos = now;
     for (RequestDispatcher dispatcher : dispatchers) {
-      dispatcher.drainCompleted(completed -> {
-        // Admit first, so that the callbacks find space in the wait queue.
-        if (waiting.admitWaiting(now)) {
-          signal(false);
-        }
-        completions.add(completed, now);
-      });
+      dispatcher.drainCompleted(onCompleted);
     }
+  }
+
+  private void onCompleted(List<PendingCall> completed) {
+    // Admit first, so that the callbacks find space in the wait queue.
+    if (waiting.admitWaiting(completedAtNanos)) {
+      signal(false);
+    }
+    completions.add(completed, completedAtNanos);
   }
 
   private void finishIteration(long now) {

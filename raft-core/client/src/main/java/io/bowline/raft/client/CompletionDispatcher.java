@@ -11,7 +11,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -222,7 +221,7 @@ final class CompletionDispatcher {
           "outcomes are past their deadline: running callbacks concurrently on spare threads. Check"
               + " for a blocked callback, reply codec or callback executor");
     }
-    if (!owner.begun.get()) {
+    if (!owner.begun) {
       // The executor may have dropped the task. No other is created until it has run, so every
       // later outcome would wait for its deadline too.
       tryExecuteOnSpareThread(owner);
@@ -267,13 +266,13 @@ final class CompletionDispatcher {
 
   /// Delivers queued outcomes until the queue is empty or another task takes over.
   private final class DeliveryTask implements Runnable {
-    private final AtomicBoolean begun = new AtomicBoolean();
+    private volatile boolean begun;
 
     /// Whether this task runs on a spare thread, beside the owner.
     private final boolean isSpare;
 
     /// The call whose outcome this task is delivering.
-    private final AtomicReference<@Nullable PendingCall> delivering = new AtomicReference<>();
+    private volatile @Nullable PendingCall delivering;
 
     /// The value of [#delivering] at the previous check. Owned by the client loop.
     private @Nullable PendingCall seenDelivering;
@@ -284,7 +283,7 @@ final class CompletionDispatcher {
 
     @Override
     public void run() {
-      if (!begun.compareAndSet(false, true)) {
+      if (!tryBegin()) {
         // Run only once. An executor may throw and still run the task, in which case the
         // submitting thread runs it too.
         return;
@@ -305,19 +304,25 @@ final class CompletionDispatcher {
       }
     }
 
+    private synchronized boolean tryBegin() {
+      boolean isFirst = !begun;
+      begun = true;
+      return isFirst;
+    }
+
     private void drainQueue() {
       CompletionDispatcher outer = CURRENT.get();
       CURRENT.set(CompletionDispatcher.this);
       try {
         for (PendingCall call = next(); call != null; call = next()) {
-          delivering.lazySet(call);
+          delivering = call;
           complete(call);
           // The increment need not be atomic, because the check for blocked callbacks only tests
           // whether the count changed.
           completed.setOpaque(completed.getOpaque() + 1);
         }
       } finally {
-        delivering.lazySet(null);
+        delivering = null;
         CURRENT.set(outer);
       }
     }
@@ -325,7 +330,7 @@ final class CompletionDispatcher {
     /// If the reply codec has overrun the deadline, queues the call again without its reply.
     @SuppressWarnings("ReferenceEquality") // compares identities
     void abandonLateReply(long nowNanos) {
-      PendingCall call = delivering.get();
+      PendingCall call = delivering;
       if (call != null
           && call.outcome() instanceof Outcome.Committed<Payload> done
           && !call.isDelivered()

@@ -2,6 +2,7 @@ package io.bowline.raft.model;
 
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -27,12 +28,15 @@ record StorageCodec<T>(Codec<T> codec, List<UnaryOperator<Codec<T>>> variants) i
 
   @Override
   public T decode(ByteBuffer bytes) {
-    ByteBuffer unread = bytes.duplicate().order(bytes.order());
+    int position = bytes.position();
+    int limit = bytes.limit();
+    ByteOrder order = bytes.order();
     try {
       return codec.decode(bytes);
     } catch (RuntimeException refused) {
       for (UnaryOperator<Codec<T>> variant : variants) {
-        T value = decodeWith(variant, unread.duplicate().order(unread.order()));
+        T value =
+            decodeWith(variant, bytes.duplicate().limit(limit).position(position).order(order));
         if (value != null) {
           return value;
         }

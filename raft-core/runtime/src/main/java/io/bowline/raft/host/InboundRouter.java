@@ -125,6 +125,7 @@ public final class InboundRouter implements TransportHandler {
       while (to < batch.size() && batch.get(to).group().equals(group)) {
         to++;
       }
+      List<ClientRequest> part = to - from == batch.size() ? batch : batch.subList(from, to);
       Replica node = groups.replica(group);
       if (node == null) {
         // A new client gives up once every host has answered NotServed.
@@ -132,14 +133,14 @@ public final class InboundRouter implements TransportHandler {
             isStarting.test(group)
                 ? new Refusal.NotLeader()
                 : new Refusal.NotServed("node " + self + " serves no group '" + group + "'");
-        redirect(batch.subList(from, to), group, refusal, buffer);
+        redirect(part, group, refusal, buffer);
       } else if (isJoining(node.runtime()) && services.autopilot() != null) {
         // The replica knows no member, and never will if its move was abandoned.
         Refusal joining = node.runtime().notBootstrapped();
-        batch.subList(from, to).forEach(_ -> node.runtime().refusals().count(joining));
-        redirect(batch.subList(from, to), group, joining, buffer);
+        part.forEach(_ -> node.runtime().refusals().count(joining));
+        redirect(part, group, joining, buffer);
       } else {
-        dispatch(node, batch.subList(from, to), replies, buffer);
+        dispatch(node, part, replies, buffer);
       }
       from = to;
     }

@@ -229,8 +229,8 @@ public final class NodeRuntime {
       return SEPARATE_GROUP;
     }
     long bytes = 0;
-    for (Proposal proposal : proposals) {
-      bytes += proposal.payloadBytes();
+    for (int i = 0; i < proposals.size(); i++) {
+      bytes += proposals.get(i).payloadBytes();
     }
     return afterOffer(
         parts.mailbox.offer(new Mailbox.Proposals(proposals, bytes)), inline, List.of());

@@ -115,8 +115,8 @@ public final class ClientRequestBatch {
   }
 
   private static boolean containsHandshake(List<ClientRequest> batch) {
-    for (ClientRequest request : batch) {
-      if (request instanceof ClientRequest.Greet) {
+    for (int i = 0; i < batch.size(); i++) {
+      if (batch.get(i) instanceof ClientRequest.Greet) {
         return true;
       }
     }

@@ -84,7 +84,9 @@ public final class ProposalTracker {
       deferred.addFirst(proposals.getFirst());
       return;
     }
-    collected.addAll(proposals);
+    for (int i = 0; i < proposals.size(); i++) {
+      collected.add(proposals.get(i)); // addAll would copy the list first
+    }
     batcher.onRequest(proposals.size());
   }
 

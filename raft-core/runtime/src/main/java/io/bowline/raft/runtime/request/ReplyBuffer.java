@@ -16,7 +16,10 @@ public final class ReplyBuffer {
   private static final GuardedLogger LOG = GuardedLogger.of(ReplyBuffer.class);
 
   private final ReplySink sink;
-  private List<ClientReply> waiting;
+  private int expectedReplies;
+
+  /// Null while no reply waits, because most buffers are flushed only once.
+  private @Nullable List<ClientReply> waiting;
 
   /// Creates a buffer that flushes to the sink.
   public ReplyBuffer(ReplySink sink) {
@@ -26,11 +29,15 @@ public final class ReplyBuffer {
   /// Creates a buffer with initial space for this many replies.
   public ReplyBuffer(ReplySink sink, int expectedReplies) {
     this.sink = sink;
-    this.waiting = new ArrayList<>(expectedReplies);
+    this.expectedReplies = expectedReplies;
   }
 
   /// Buffers a reply until the next [#flush].
   public synchronized void add(ClientReply reply) {
+    if (waiting == null) {
+      waiting = new ArrayList<>(expectedReplies);
+      expectedReplies = 0;
+    }
     waiting.add(reply);
   }
 
@@ -54,11 +61,11 @@ public final class ReplyBuffer {
   public void flush() {
     List<ClientReply> batch;
     synchronized (this) {
-      if (waiting.isEmpty()) {
+      if (waiting == null) {
         return;
       }
       batch = waiting;
-      waiting = new ArrayList<>();
+      waiting = null;
     }
     try {
       sink.reply(batch);
