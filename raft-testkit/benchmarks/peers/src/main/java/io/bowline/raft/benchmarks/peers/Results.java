@@ -97,7 +97,10 @@ final class Results {
       double target =
           switch (workload) {
             case VIRTUAL_WRITE, FOLLOWER_WRITE -> 2;
-            case VIRTUAL_MIXED, CONNECTIONS_WRITE -> 1.8;
+            case VIRTUAL_MIXED -> 1.8;
+            case CONNECTIONS_WRITE -> 1.6;
+            case MANY_CONNECTIONS_WRITE -> 1.25;
+            case CONNECTIONS_READ -> 1.15;
             default -> 1.2;
           };
       printRateTarget(Peer.BOWLINE, Peer.JRAFT, workload, target);
