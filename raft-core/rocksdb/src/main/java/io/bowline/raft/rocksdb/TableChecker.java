@@ -152,7 +152,7 @@ final class TableChecker {
     return "the service uses "
         + join(tables)
         + ", which it does not declare. If the table has rows, this version refuses its next"
-        + " start. Declare it with RocksService.tables, or a timer table with RocksService.timers"
+        + " start. Pass it to RocksService.of, or declare a timer table with RocksService.timers"
         + (tables.stream().anyMatch(id -> id.callTableName() != null)
             ? ", or a call table with RocksService.calls. If this version has renamed a call table,"
                 + " restore the old name instead, and follow docs/operations/diverged.md"

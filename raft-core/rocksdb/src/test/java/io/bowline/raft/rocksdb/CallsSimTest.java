@@ -81,6 +81,19 @@ class CallsSimTest {
             .reading(SUM, _ -> "", (Long sum, String _) -> sum));
   }
 
+  @SimTest(seeds = 1, nodes = 1, clients = 1, operations = 2, schedule = "# no faults")
+  void modelThatThrowsOnATickIsNamedAsTheCause(SimCluster cluster) {
+    var service =
+        underTest(serviceWithCallsFrom(1))
+            .performing(AtomicLong::new, _ -> {}, CallsSimTest::echo)
+            .explainedBy(0L, (_, in) -> in.request(PING), (_, _) -> PING.reply(true))
+            .advancingTime((Long last, Long _) -> last);
+
+    assertThatThrownBy(() -> cluster.run(service))
+        .hasMessageContainingAll("MODEL broken", "the model threw", "Reply.tick()")
+        .hasMessageNotContaining("fix the state machine");
+  }
+
   @Tag("slow")
   @SimTest(seeds = 2, upgrade = true, nodes = 3, clients = 1)
   void deployedServiceAddsCallsAtANewLevel(SimCluster cluster) {

@@ -43,7 +43,9 @@ public final class HelloValidator {
           + "': check the peer address";
     }
     if (node.node().equals(own.node())) {
-      return "both sides have node ID " + own.node() + ": give each node a unique ID and address";
+      return "both sides have node ID "
+          + own.node()
+          + ": give each node a unique ID and address, and start it with the ID that the members list for that address";
     }
     if (expected != null && !expected.equals(node.node())) {
       return "expected " + expected + " but reached " + node.node() + ": check the address";

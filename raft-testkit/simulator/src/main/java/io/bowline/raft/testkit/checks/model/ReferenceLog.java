@@ -2,6 +2,7 @@ package io.bowline.raft.testkit.checks.model;
 
 import static io.bowline.raft.testkit.values.ValueText.printable;
 
+import io.bowline.raft.model.Command;
 import io.bowline.raft.model.Payload;
 import io.bowline.raft.model.Refusal;
 import io.bowline.raft.model.Reply;
@@ -11,6 +12,7 @@ import io.bowline.raft.testkit.engine.Simulation;
 import io.bowline.raft.testkit.linearizability.Model;
 import io.bowline.raft.testkit.service.Request;
 import io.bowline.raft.testkit.service.Served;
+import io.bowline.raft.testkit.simulation.SimulationFailure;
 import io.bowline.raft.testkit.values.ValueText;
 import io.bowline.raft.testkit.workload.Oracle;
 import java.util.Arrays;
@@ -304,9 +306,7 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
       timedModel.setCommand(index, lastTime);
     }
     boolean isModelled = timedModel != null || !ModelClock.hides(command, reply);
-    if (isModelled
-        && oracle != null
-        && !oracle.applied(index, new Request<>(command, false), reply)) {
+    if (isModelled && oracle != null && !fitsModel(oracle, index, command, reply)) {
       throw FailureKind.SERVICE.mark(
           simulation.failure(
               "MODEL",
@@ -324,6 +324,29 @@ public final class ReferenceLog<C, R> implements SessionModel.Replies {
     }
     lastIndex = Math.max(lastIndex, index);
     appliedCount++;
+  }
+
+  /// The model runs inside the state machine's reply, so its exception would otherwise halt the
+  /// node.
+  private boolean fitsModel(Oracle<?, C, R> model, long index, C command, R reply) {
+    try {
+      return model.applied(index, new Request<>(command, false), reply);
+    } catch (SimulationFailure reported) {
+      throw reported;
+    } catch (RuntimeException | AssertionError thrown) {
+      boolean isTick = Command.tick().equals(command);
+      SimulationFailure failure =
+          simulation.failure(
+              "MODEL",
+              "the model threw %s for %s at %d%s"
+                  .formatted(
+                      thrown,
+                      printable(command),
+                      index,
+                      isTick ? ": keep its state for a tick, and answer Reply.tick()" : ""));
+      failure.addSuppressed(thrown);
+      throw FailureKind.SERVICE.mark(failure);
+    }
   }
 
   private void requireNotRefused(long serial, long index) {
