@@ -256,6 +256,7 @@ public final class StreamSendBuffer<T> {
     }
   }
 
+  @SuppressWarnings("MixedMutabilityReturnType") // sinks only read the list
   private List<T> takeBatch() {
     if (queue.size() == 1) {
       queuedBytes = 0;

@@ -33,7 +33,7 @@ class NettyClientLoopsTest {
   }
 
   private List<Thread> threadsDuringAConnection() throws IOException {
-    try (ServerSocket server = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+    try (ServerSocket server = new ServerSocket(0, 1, InetAddress.ofLiteral("127.0.0.1"))) {
       String target = AddressResolverProvider.target("127.0.0.1:" + server.getLocalPort());
       ManagedChannel channel =
           loops.newChannelBuilder(target, InsecureChannelCredentials.create()).build();
