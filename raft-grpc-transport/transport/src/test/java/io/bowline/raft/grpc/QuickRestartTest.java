@@ -7,6 +7,7 @@ import io.bowline.raft.GroupBuilder;
 import io.bowline.raft.NodeStatus;
 import io.bowline.raft.RaftException;
 import io.bowline.raft.RaftHost;
+import io.bowline.raft.RaftListener;
 import io.bowline.raft.RaftNode;
 import io.bowline.raft.model.ClusterId;
 import io.bowline.raft.model.Codec;
@@ -18,7 +19,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
@@ -40,7 +44,7 @@ class QuickRestartTest {
   private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(1);
 
   /// A restartable member of the group.
-  private static final class Node {
+  private final class Node {
     final NodeId id;
     private final Path directory;
     private GrpcTransport transport;
@@ -62,6 +66,13 @@ class QuickRestartTest {
       return host.group(GroupId.of("quick"), new WordCountStateMachine())
           .commands(Codec.utf8())
           .replies(Codec.int64())
+          .listener(
+              new RaftListener() {
+                @Override
+                public void leadershipGained(long term) {
+                  electedAtNanos.put(term, System.nanoTime());
+                }
+              })
           .directory(directory);
     }
 
@@ -84,13 +95,16 @@ class QuickRestartTest {
       return Objects.requireNonNull(node).status().join();
     }
 
-    boolean leadsAfter(long term) {
-      return Objects.requireNonNull(node).isLeader() && status().term() > term;
+    boolean leads() {
+      return Objects.requireNonNull(node).isLeader();
     }
   }
 
   @TempDir Path directory;
   private final List<Node> nodes = new ArrayList<>();
+
+  /// By term. The restart itself takes over a second, and must not count as part of the election.
+  private final NavigableMap<Long, Long> electedAtNanos = new ConcurrentSkipListMap<>();
 
   @AfterEach
   void close() {
@@ -124,15 +138,20 @@ class QuickRestartTest {
 
   private Duration restartLeader(long pauseMillis) throws Exception {
     await().atMost(Duration.ofSeconds(20)).until(this::hasConverged);
-    Node leader = nodes.stream().filter(node -> node.leadsAfter(0)).findFirst().orElseThrow();
+    // On a busy machine, the leader may have stepped down again.
+    Node leader = await().until(this::leader, Optional::isPresent).orElseThrow();
     long term = leader.status().term();
     long begin = System.nanoTime();
     leader.restart(pauseMillis);
     await()
         .atMost(Duration.ofSeconds(20))
         .pollInterval(Duration.ofMillis(10))
-        .until(() -> nodes.stream().anyMatch(node -> node.leadsAfter(term)));
-    return Duration.ofNanos(System.nanoTime() - begin);
+        .until(() -> electedAtNanos.higherKey(term) != null);
+    return Duration.ofNanos(electedAtNanos.higherEntry(term).getValue() - begin);
+  }
+
+  private Optional<Node> leader() {
+    return nodes.stream().filter(Node::leads).findFirst();
   }
 
   /// Returns whether all nodes know a leader and have the same term and applied index.
