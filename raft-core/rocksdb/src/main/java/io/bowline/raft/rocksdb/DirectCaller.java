@@ -144,13 +144,19 @@ final class DirectCaller implements CommittedBatch<Command, Reply> {
     commandFailure = null;
     timerFailure = null;
     index++;
-    var _ =
-        unchecked(() -> {
-          machine.apply(this);
-          return reply;
-        });
+    try {
+      var _ =
+          unchecked(() -> {
+            machine.apply(this);
+            return reply;
+          });
+    } catch (TimerFailedException e) {
+      timerFailure = e;
+    }
     if (timerFailure != null) {
-      throw timerFailure;
+      // The node's message is redacted, and refers to a log that a unit test does not have.
+      Throwable cause = timerFailure.getCause();
+      throw new IllegalStateException(timerFailure.timer() + " threw " + cause, cause);
     }
   }
 

@@ -108,11 +108,21 @@ class DirectCallerTest {
     machine.call(DIVIDE, 1L);
 
     assertThatThrownBy(() -> machine.letPass(Duration.ofSeconds(1)))
-        .hasMessageContaining("a timer of timer table 'pulse'")
-        .hasMessageNotContaining("first")
+        .hasMessage("a timer of timer table 'pulse' threw java.io.IOException: a bug")
         .hasCause(bug);
     machine.call(DIVIDE, -1L); // The timer is due at once.
     assertThatThrownBy(() -> machine.call(DIVIDE, 1L)).hasCause(bug);
+  }
+
+  @Test
+  void timersExceptionThatWouldHaltANodeKeepsItsMessage() {
+    Exception bug = new IOException("a bug");
+    var machine = withTimerThatThrows(RocksService.withoutSafeguards(), bug);
+    machine.call(DIVIDE, 1L);
+
+    assertThatThrownBy(() -> machine.letPass(Duration.ofSeconds(1)))
+        .hasMessage("a timer of table 'pulse' threw java.io.IOException: a bug")
+        .hasCause(bug);
   }
 
   @Test
