@@ -9,6 +9,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -30,9 +31,6 @@ class LargeSnapshotTest {
   private static final Duration WARM_UP = Duration.ofSeconds(30);
   private static final Duration BASELINE_TIME = Duration.ofSeconds(30);
   private static final Duration TIMEOUT = Duration.ofMinutes(8);
-
-  /// Entries that the stopped follower misses; enough to fill several log segments.
-  private static final long MISSED_ENTRIES = 10_000;
 
   private static final List<String> OPTIONS =
       List.of(
@@ -57,11 +55,10 @@ class LargeSnapshotTest {
     }
   }
 
-  private static void awaitWritten(ChaosCluster cluster, int node, long more) {
-    long before = cluster.send(node, "status").number("applied");
-    await()
-        .atMost(TIMEOUT)
-        .until(() -> cluster.send(node, "status").number("applied") > before + more);
+  private static Duration p99WithoutSnapshots(OpenLoopWorkload writes) {
+    long start = System.nanoTime();
+    writes.runFor(BASELINE_TIME);
+    return writes.p99Since(start);
   }
 
   /// Returns the peak resident set size of the node's process, in bytes.
@@ -89,30 +86,27 @@ class LargeSnapshotTest {
       cluster.awaitConverged();
       try (OpenLoopWorkload writes = OpenLoopWorkload.recording(network.addresses(), 2_000)) {
         writes.runFor(WARM_UP);
-        long quiet = System.nanoTime();
-        writes.runFor(BASELINE_TIME);
-        Duration before = writes.p99Since(quiet);
-
         int leader = cluster.awaitLeader();
         int lagging = cluster.followerOtherThan(leader);
         int other = ChaosCluster.SIZE - leader - lagging;
         cluster.nodes.process(lagging).kill();
-        // Write enough entries that the stopped follower will need a snapshot.
-        awaitWritten(cluster, leader, MISSED_ENTRIES);
+        // The baseline is also without the follower, because a write then needs both other disks.
+        // Its writes fill several log segments, so the follower will need a snapshot.
+        Duration before = p99WithoutSnapshots(writes);
         long taking = System.nanoTime();
         cluster.send(other, "clear");
         takeSnapshots(cluster, leader, other);
         Duration taken = writes.p99Since(taking);
-        takeSnapshots(
-            // Take a second snapshot, because a node discards log entries only up to its
-            // second-newest snapshot.
-            cluster, leader, other);
+        // A node discards log entries only up to its second-newest snapshot.
+        takeSnapshots(cluster, leader, other);
         System.out.printf(
-            "two snapshots on each of two nodes took %d s; write p99 %.1f ms, "
-                + "baseline %.1f ms%n",
-            Duration.ofNanos(System.nanoTime() - taking).toSeconds(),
-            millis(taken),
-            millis(before));
+            "two snapshots on each of two nodes took %d s; write p99 %.1f ms%n",
+            Duration.ofNanos(System.nanoTime() - taking).toSeconds(), millis(taken));
+
+        // The machine's speed drifts within minutes, so the baseline is the higher of two.
+        Duration between = p99WithoutSnapshots(writes);
+        Duration baseline = Collections.max(List.of(before, between));
+        System.out.printf("baselines: %.1f and %.1f ms%n", millis(before), millis(between));
 
         // In a deployment, the follower takes no CPU time from the other nodes. A nice value is not
         // enough, because a thread with the lowest priority may still finish its time slice.
@@ -128,8 +122,8 @@ class LargeSnapshotTest {
             Duration.ofNanos(System.nanoTime() - sending).toSeconds(), millis(sent), gap);
         assertThat(writes.failedSince(taking)).isZero();
         assertThat(List.of(taken, sent))
-            .as("write p99 (baseline %s)", before)
-            .allMatch(p99 -> p99.compareTo(before.multipliedBy(2)) <= 0);
+            .as("write p99 (baseline %s)", baseline)
+            .allMatch(p99 -> p99.compareTo(baseline.multipliedBy(2)) <= 0);
       }
       cluster.awaitConverged();
       List<Long> resident =
