@@ -163,6 +163,7 @@ final class AdminRefusalScenarios {
         () -> {
           tour.assertRefused(backup + "solo --within 2", "TIMED_OUT");
           tour.assertRefused("snapshot --group solo --within 1", "IN_PROGRESS");
+          tour.assertRefused(backup + "solo --within 2", "IN_PROGRESS");
         });
     assertThat(tour.directory.toFile().list()).noneMatch(name -> name.startsWith("other.backup"));
     tour.awaitStatus("solo", view -> view.getSnapshotWorkCount() == 0);

@@ -95,6 +95,7 @@ class AdminTourTest {
     tour.assertSucceeds("can-stop n2 --wait", "n2");
     tour.run("admin can-stop n2 --retire", 1, "still has n2 as a voter");
     tour.run("admin bootstrap", 0, "n1 VOTER");
+    tour.assertSucceeds("activate", "was not waiting");
     tour.run("admin pause", 1, "no node that answers runs autopilot");
     tour.run("admin resume", 1, "no node that answers runs autopilot");
     tour.assertSucceeds("view --port 0 --watch 1", "http://localhost:");
