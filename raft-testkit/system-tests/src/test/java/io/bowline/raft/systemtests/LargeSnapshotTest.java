@@ -90,7 +90,7 @@ class LargeSnapshotTest {
         int lagging = cluster.followerOtherThan(leader);
         int other = ChaosCluster.SIZE - leader - lagging;
         cluster.nodes.process(lagging).kill();
-        // The baseline is also without the follower, because a write then needs both other disks.
+        // Without the follower, a write needs both other disks, so measure the baseline only now.
         // Its writes fill several log segments, so the follower will need a snapshot.
         Duration before = p99WithoutSnapshots(writes);
         long taking = System.nanoTime();
